@@ -61,6 +61,9 @@ def _refuse_adopted_network(network: Network) -> None:
 
 
 async def _close_network(network: Network, run_options: api.RunOptions, output: str, color: str, *, yes: bool) -> int:
+    from bevel_tui.cli.output import short_summary
+    from bevel_tui.cli.output.choose_renderer import results
+
     if not yes:
         question = f"Close network {network.name} in {describe_contexts(network)}? Its nodes restart one at a time."
         remedy = "Add --yes to close the network without a prompt, or --dry-run to see the changes."
@@ -69,6 +72,8 @@ async def _close_network(network: Network, run_options: api.RunOptions, output: 
         code, view = await show_run(api.deploy(network, run_options, cancel=cancel), output, color)
     if output != "jsonl" and needs_new_consent(view):
         return await _close_network(network, run_options, output, color, yes=yes)
-    if output != "jsonl":
+    if output == "text" and view.finished is not None and short_summary.is_short(view):
+        short_summary.write(results(colour=color), view, view.finished)
+    elif output != "jsonl":
         write_summary(view, color, ())
     return code

@@ -1,4 +1,4 @@
-"""`bevel-tui destroy`: removes a network."""
+"""`bevel-tui destroy`: stops a network, or removes it with its data."""
 
 from __future__ import annotations
 
@@ -123,10 +123,11 @@ async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api
     if can_prompt() and not is_whole_and_local:
         run_options = await _show_losses(network, run_options)
     places = "local clusters" if is_local(network) else "namespaces"
-    loss = (
-        f"its ledger data, keys and {places} WILL BE DELETED" if run_options.purge_data else "ledger data is retained"
-    )
-    confirm(f"Remove network {network.name} from {describe_contexts(network)} ({loss})?", yes=False)
+    contexts = describe_contexts(network)
+    question = f"Stop network {network.name} in {contexts}? Its nodes are uninstalled, but ledger data is retained."
+    if run_options.purge_data:
+        question = f"Remove network {network.name} from {contexts}? Its ledger data, keys and {places} WILL BE DELETED."
+    confirm(question, yes=False)
     return run_options
 
 

@@ -12,6 +12,7 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm, describe_contexts
 from bevel_tui.cli.common.signals import cancel_on_signals
+from bevel_tui.records.text.enumerations import join_names
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -112,7 +113,7 @@ def command(
 
 def _format_question(network: Network, work: list[Renewal], new_keys: tuple[str, ...]) -> str:
     if new_keys:
-        users = ", ".join(f"{user.organization}/{user.name}" for user in work)
+        users = join_names(f"{user.organization}/{user.name}" for user in work)
         return f"Revoke all certificates of {users} in {describe_contexts(network)}, and create new keys?"
     identities = "1 identity" if len(work) == 1 else f"{len(work)} identities"
     return (
@@ -127,7 +128,11 @@ def _describe_success(
     from bevel_tui.views.renewal import list_next_steps
 
     if new_keys:
-        return ["Next, give applications the new keys (`bevel-tui connect`), and make a new backup."]
+        users = join_names(f"{user.organization}/{user.name}" for user in work)
+        return [
+            f"bevel-tui replaced the keys of {users}, and revoked the old certificates.",
+            "Next, give applications the new keys (`bevel-tui connect`), and make a new backup.",
+        ]
     summary = "bevel-tui renewed all certificates that expire within the specified period."
     if not is_complete:
         summary = 'bevel-tui renewed the due certificates, except those marked "not renewed".'

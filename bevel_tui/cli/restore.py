@@ -97,6 +97,8 @@ def command(
     printer = results(colour=color)
     restored = replace(backup, volumes=()) if without_volumes else backup
     asyncio.run(restore_files(restored, restore_options, tell=printer.line, warn=partial(print_text, err=True)))
+    verdict = f"Restored {backup.organization} in network {backup.network} to {place}."
+    printer.line(printer.sign("ok"), (verdict, "bold"))
     assignment = (
         "" if target_context == backup.context else f" --context {quoted(f'{backup.cluster}={target_context}')}"
     )

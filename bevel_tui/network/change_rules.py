@@ -172,7 +172,8 @@ def _evaluate_move(recorded_state: PermanentFacts, name: str, change: tuple[str,
     if binding:
         return Effect(*change, "never", "", binding)
     reason = f"the nodes of {name} are recreated in the new location, with new keys and an empty ledger"
-    return Effect(*change, "move", name, reason)
+    result = f"the nodes of {name} were recreated in the new location, with new keys and an empty ledger"
+    return Effect(*change, "move", name, reason, result=result)
 
 
 def _compare_locations(

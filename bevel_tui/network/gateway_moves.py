@@ -38,7 +38,8 @@ def list_gateway_effects(recorded_state: PermanentFacts, wanted: Network) -> Ite
         f"both gateways run until {GATEWAYS[wanted.gateway.type].title} responds and the DNS records point to it; "
         f"then the network stops using {GATEWAYS[former.gateway.type].title}, and the ledger may pause while the nodes reconnect"
     )
-    yield Effect(*change, "warning", "", reason, "gateway-moves", wanted.name)
+    result = f"the network now uses {GATEWAYS[wanted.gateway.type].title}"
+    yield Effect(*change, "warning", "", reason, "gateway-moves", wanted.name, result=result)
 
 
 def _list_address_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

@@ -151,7 +151,8 @@ def _evaluate_departure(membership: Membership, absent: list[Member], leaving: l
     elif spare < 0:
         sentence = f"without {join_names(departing)}, {membership.service} would stop permanently: "
         sentence += _describe_remaining(membership, absent) + membership.advice
-        yield make_effect(membership.code, subject, sentence, "risk", membership.consent)
+        result = f"without {join_names(departing)}, {membership.service} has stopped permanently"
+        yield make_effect(membership.code, subject, sentence, "risk", membership.consent, result=result)
     elif still_listed := [member for member in leaving if _stays_listed(membership, member)]:
         tolerance = f"its fault tolerance drops to {spare}" if spare else "it cannot tolerate another failure"
         sentence = (

@@ -26,6 +26,13 @@ _VERBS: dict[NodeAction, tuple[str, str]] = {
     "may-restart": ("may restart, depending on an earlier step", "may restart, depending on an earlier step"),
     "remove": ("is removed with its data", "are removed with their data"),
 }
+_PAST_VERBS: dict[NodeAction, tuple[str, str]] = {
+    "add": ("was added", "were added"),
+    "resume": ("started again with its data", "started again with their data"),
+    "restart": ("restarted", "restarted"),
+    "may-restart": ("may have restarted", "may have restarted"),
+    "remove": ("was removed with its data", "were removed with their data"),
+}
 _ROLE_NAMES = {"ca": "CA", "member": "member node", "chaincode": "chaincode server", "ipfs": "IPFS node"}
 
 
@@ -60,8 +67,9 @@ def list_node_effects(nodes: Sequence[NodeChange], lanes: Sequence[Collection[st
         groups.setdefault((node.action, node.role), []).append(node)
     for (action, role), group in groups.items():
         sentence = f"{_format_nodes(group)} {_describe_action(action, group, lanes)}"
+        result = f"{_format_nodes(group)} {_choose_verb(action, group, *_PAST_VERBS[action])}"
         yield replace(
-            make_effect(f"nodes-{action.removeprefix('may-')}", role, sentence),
+            make_effect(f"nodes-{action.removeprefix('may-')}", role, sentence, result=result),
             objects=tuple(workload for node in group for workload in node.workloads),
             is_loss=action == "remove" and _has_data(group),
         )
@@ -76,7 +84,10 @@ def list_node_effects(nodes: Sequence[NodeChange], lanes: Sequence[Collection[st
 def _describe_action(action: NodeAction, nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]]) -> str:
     if action == "restart" and len(nodes) > 1:
         return _describe_restarts(nodes, lanes)
-    singular, plural = _VERBS[action]
+    return _choose_verb(action, nodes, *_VERBS[action])
+
+
+def _choose_verb(action: NodeAction, nodes: Sequence[NodeChange], singular: str, plural: str) -> str:
     verb = singular if len(nodes) == 1 else plural
     # mention a loss if any node has data, but promise data only if all nodes have it
     has_data = _has_data(nodes) if action == "remove" else all(_has_data([node]) for node in nodes)
@@ -130,7 +141,8 @@ def _describe_image_change(change: ImageChange, nodes: Sequence[NodeChange], *, 
             f"{program} cannot be downgraded to {change.new} on {node_names}: {change.conversion}, and {history}. "
             "Rolling back requires a backup with volumes from before the upgrade"
         )
-        return make_effect("data-too-new", program, sentence, "risk", VERSION)
+        result = f"downgraded {program} on {node_names} to {change.new}, although {history}"
+        return make_effect("data-too-new", program, sentence, "risk", VERSION, result=result)
     versions = f"{program} on {node_names} from {change.old} to {change.new}"
     code = "data-converted" if change.is_converting else "upgrade"
     if change.conversion and change.is_unknown:
@@ -138,16 +150,20 @@ def _describe_image_change(change: ImageChange, nodes: Sequence[NodeChange], *, 
             f"changing {versions} may be irreversible, and the nodes may not start if it is a downgrade: "
             f"{change.conversion}. First take a backup with volumes (bevel-tui backup --volumes copy)"
         )
-        return make_effect(code, program, sentence, "warning")
+        result = f"changed {versions}, which may be irreversible: {change.conversion}"
+        return make_effect(code, program, sentence, "warning", result=result)
     if change.conversion:
         sentence = (
             f"upgrading {versions} cannot be undone: {change.conversion}. "
             "Rolling back requires a backup with volumes (bevel-tui backup --volumes copy)"
         )
-        return make_effect(code, program, sentence, "warning")
+        result = f"upgraded {versions}. Rolling back requires a backup with volumes from before the upgrade"
+        return make_effect(code, program, sentence, "warning", result=result)
     if change.is_downgrade and not change.is_unknown:
-        return make_effect("downgrade", program, f"the deployment downgrades {versions}", "warning")
-    return make_effect("upgrade", program, f"the deployment changes {versions}")
+        result = f"downgraded {versions}"
+        return make_effect("downgrade", program, f"the deployment downgrades {versions}", "warning", result=result)
+    result = f"changed {versions}"
+    return make_effect("upgrade", program, f"the deployment changes {versions}", result=result)
 
 
 def _format_nodes(nodes: Iterable[NodeChange]) -> str:

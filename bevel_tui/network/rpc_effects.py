@@ -34,7 +34,8 @@ def list_rpc_effects(recorded_state: PermanentFacts | None, wanted: Network) -> 
     sentence = f"{_CLIENTS[rpc]} can read the ledger and send transactions"
     strictest = min(previous, key=order.index, default=rpc)
     if order.index(strictest) < order.index(rpc):
+        result = f"JSON-RPC access widened from {strictest} to {rpc}: {sentence}"
         sentence = f"JSON-RPC access widens from {strictest} to {rpc}: {sentence}"
-        yield make_effect("rpc-opens", wanted.name, sentence, "warning")
+        yield make_effect("rpc-opens", wanted.name, sentence, "warning", result=result)
     elif not previous or previous[0] != rpc:
         yield make_effect("rpc-clients", wanted.name, sentence)

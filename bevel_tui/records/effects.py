@@ -123,6 +123,8 @@ class Effect:
     code: str = ""
     subject: str = ""
     _: KW_ONLY
+    #: replaces `reason` after the run; empty if `reason` describes a lasting state, and so is still true
+    result: str = field(default="", compare=False)
     action: Action = "set-field"
     #: the affected Kubernetes objects, formatted by `locate_in_cluster`
     objects: tuple[str, ...] = ()
@@ -160,6 +162,11 @@ class Effect:
             result = result | fact if is_true else result & ~fact
         return replace(self, facts=result)
 
+    def describe_result(self) -> str | None:
+        """Describe the effect as it reads after a successful run, or return None if the wording is the same."""
+        result = "the ledger was replaced with a new one" if self.kind == "found" else self.result
+        return str(replace(self, reason=result)) if result else None
+
     def __str__(self) -> str:
         if self.path:
             return f"{self.path}: {self.before} -> {self.after}: {self.reason}"
@@ -177,9 +184,11 @@ class ShownEffects:
     stored_preset: str | None = field(default=None, repr=False)
 
 
-def make_effect(code: str, subject: str, sentence: str, kind: Kind = "note", consent: str = "") -> Effect:
+def make_effect(
+    code: str, subject: str, sentence: str, kind: Kind = "note", consent: str = "", *, result: str = ""
+) -> Effect:
     """Return an effect that is described by a single sentence, such as "insurer joins channel trade"."""
-    return Effect(kind=kind, name=consent, reason=sentence, code=code, subject=subject)
+    return Effect(kind=kind, name=consent, reason=sentence, code=code, subject=subject, result=result)
 
 
 def locate_in_cluster(cluster: str, ref: ObjectRef) -> str:

@@ -55,7 +55,7 @@ class PlannedStep(BaseModel):
 
 
 class RunStarted(Event):
-    """The first event of a run."""
+    """The first event of a run. `keeps_data` is true if `destroy` only stops the network."""
 
     type: Literal["run-started"] = "run-started"
     version: int = EVENT_VERSION
@@ -68,6 +68,7 @@ class RunStarted(Event):
     helm: str | None = None
     steps: tuple[PlannedStep, ...] = ()
     critical_path: tuple[str, ...] = ()
+    keeps_data: bool = False
 
 
 class StepStarted(Event):
@@ -271,7 +272,8 @@ class Notice(Event):
     can act on.
 
     If `is_effect` is true, the message announces what the run will do to the ledger, as `plan --diff` does, and
-    `objects` lists the affected Kubernetes objects as `CLUSTER/NAMESPACE/KIND/NAME`.
+    `objects` lists the affected Kubernetes objects as `CLUSTER/NAMESPACE/KIND/NAME`. If `result` is set, it replaces
+    `text` in the summary of a run that has completed its changes.
     """
 
     type: Literal["notice"] = "notice"
@@ -282,12 +284,19 @@ class Notice(Event):
     code: str | None = None
     is_effect: bool = False
     objects: tuple[str, ...] = ()
+    result: str | None = None
 
 
 #: `Notice.code`: a removal retained the volumes, keys and genesis
 DATA_KEPT = "data-kept"
 #: `Notice.code`: the notice lists what a removal is about to delete in one cluster
 REMOVAL_LISTED = "removal-listed"
+#: `Notice.code`: a removal found nothing to uninstall
+NOTHING_INSTALLED = "nothing-installed"
+#: `Notice.code`: a cleanup deletes keys or data that no other cluster has
+LAST_COPY_DELETED = "last-copy-deleted"
+#: `Notice.code`: simulated clusters get placeholders instead of Bevel's charts
+PLACEHOLDER_CHARTS = "placeholder-charts"
 
 
 class Interrupted(Event):

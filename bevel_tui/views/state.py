@@ -49,6 +49,8 @@ class RunView:
     held: tuple[str, ...] = ()
     rolling_back: bool = False
     finished: events.RunFinished | None = None
+    #: whether `destroy` only stops the network
+    keeps_data: bool = False
     #: the number of steps for each (cluster, label), and the total number of steps when that was last counted
     _labels: Counter[tuple[str, str]] = field(default_factory=Counter, repr=False)
     _counted: int = 0
@@ -288,6 +290,7 @@ class RunView:
 
     def _start_run(self, event: events.RunStarted) -> None:
         self.command = event.command
+        self.keeps_data = event.keeps_data
         self.network = event.network
         self.platform = event.platform
         self.plan = event.plan

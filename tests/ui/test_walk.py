@@ -154,7 +154,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.types("fabric-network")
         await ann.presses("enter")
         await ann.waits_for_run(4)
-        await ann.expect_screen("destroyed", "is removed")
+        await ann.expect_screen("destroyed", "was removed")
         await ann.presses("escape")
         await ann.until(lambda: "Your networks" not in picture(app), "an empty list")
     assert not list(tmp_path.glob("*.yaml"))

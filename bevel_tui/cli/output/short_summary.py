@@ -1,4 +1,4 @@
-"""Summarize a successful deployment or removal: the result, changes, checks, addresses and next command.
+"""Summarize a successful deployment or removal: the result, warnings, changes, checks, addresses and next command.
 
 The summary fits an 80x24 terminal, so that the result stays visible. Lists that don't fit are truncated, starting with
 the least important one. Data loss, warnings about the run's effects and the first few addresses are shown even if they
@@ -16,13 +16,14 @@ from bevel_tui.cli.output.addresses import list_main_addresses, name_target
 from bevel_tui.cli.output.checks import format_check_counts
 from bevel_tui.cli.output.summary import describe_verdict
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.records.events import REMOVAL_LISTED, Notice, RunFinished
+from bevel_tui.records.events import RunFinished
 from bevel_tui.views.checks import choose_ledger_state, ledger
+from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import summarize_reachability
 from bevel_tui.views.next_steps import NextStep
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import clean, glyph, plural
+from bevel_tui.views.state_labels import glyph, plural
 
 #: Rows available for the lists, leaving space for the result and the next shell prompt.
 _ROWS = 18
@@ -35,7 +36,7 @@ _ACTIONS = {
     "upgrade": "upgraded",
     "adopt": "adopted",
     "repair": "repaired",
-    "uninstall": "removed",
+    "uninstall": "uninstalled",
 }
 
 
@@ -67,17 +68,19 @@ def write(
     printer: TextStream, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = (), *, saved: str = ""
 ) -> None:
     """Print the short summary of a run that satisfies `is_short`. `saved` is the preset file that the wizard wrote."""
-    addresses = _Section("Addresses", _list_addresses(view), kept=_ADDRESSES)
-    severe_count = sum(notice.is_effect and _is_severe(notice) for notice in view.notices)
-    changes = _Section("Changed", _list_changes(view), kept=1 + severe_count)
-    warnings = _Section("Warnings", _list_warnings(view))
+    results = collect_results(view)
+    severe = [*results.losses, *results.risks]
+    warnings = _Section("Warnings", [*severe, *_list_check_warnings(view), *results.warnings], kept=len(severe) + 1)
+    changes = _Section("Changed", [_describe_changed_steps(view) or "nothing", *results.changes])
+    is_unchanged = finished.was_deployed and not _describe_changed_steps(view)
+    addresses = _Section("Addresses", [] if is_unchanged else _list_addresses(view), kept=_ADDRESSES)
     sections = [
+        warnings,
         _Section("Sandbox", _describe_simulation(view)),
         changes,
         _Section("Ledger", _describe_ledger(view, printer)),
         _Section("Hosts", _describe_names(view, printer)),
         _Section("Checks", [format_check_counts(view.checks)] if view.checks else []),
-        warnings,
         addresses,
         _Section("Preset", [saved] if saved else []),
         _Section("Next", [step.command for step in steps]),
@@ -92,16 +95,11 @@ def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[Ne
 
     Nothing is truncated, because every line reports either lost data or something that the user has to do.
     """
-    notes = [
-        notice.text
-        for notice in view.notices
-        if notice.level == "info" and not notice.is_effect and notice.step is None and notice.code != REMOVAL_LISTED
-    ]
-    warnings = [notice.text for notice in view.notices if notice.level == "warning" and not notice.is_effect]
+    results = collect_results(view)
     sections = [
-        _Section("Changed", [*filter(None, [_count_releases(view)]), *_list_effects(view)]),
-        _Section("Warnings", list(dict.fromkeys(warnings))),
-        _Section("Notes", notes),
+        _Section("Warnings", [*results.risks, *results.warnings]),
+        _Section("Changed", [*results.losses, *filter(None, [_count_releases(view)]), *results.changes]),
+        _Section("Notes", results.notes),
         _Section("Next", [step.command for step in steps]),
     ]
     _print_sections(printer, sections)
@@ -110,7 +108,7 @@ def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[Ne
 def _print_sections(printer: TextStream, sections: Sequence[_Section]) -> None:
     for section in sections:
         for number, line in enumerate(section.list_lines()):
-            printer.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), clean(line), hang=_LABEL + 1)
+            printer.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), line, hang=_LABEL + 3)
 
 
 def _shorten(sections: Sequence[_Section], *dispensable: _Section) -> None:
@@ -139,38 +137,20 @@ def _describe_simulation(view: RunView) -> list[str]:
     return [f"simulated clusters{' and placeholder charts' if has_placeholders else ''}; no containers were started"]
 
 
-def _list_effects(view: RunView) -> list[str]:
-    """Return the run's effects: first the losses, then the warnings, and then the notes."""
-    effects = [notice for notice in view.notices if notice.is_effect]
-    effects.sort(key=lambda effect: (not _is_loss(effect), not _is_severe(effect)))
-    return [effect.text for effect in effects]
-
-
-def _is_loss(effect: Notice) -> bool:
-    return effect.code == "nodes-remove" or (effect.code == "data-deleted" and effect.level == "warning")
-
-
-def _is_severe(effect: Notice) -> bool:
-    return effect.level == "warning" or _is_loss(effect)
-
-
 def _count_releases(view: RunView) -> str:
     actions = Counter(step.applied.action for step in view.steps.values() if step.applied is not None)
     return ", ".join(f"{plural(count, 'release')} {_ACTIONS.get(name, name)}" for name, count in actions.items())
 
 
-def _list_changes(view: RunView) -> list[str]:
+def _describe_changed_steps(view: RunView) -> str:
     has_changed = any(
         step.state == "ok" and step.kind not in ("check", "address", "dns", "cluster") for step in view.steps.values()
     )
-    return [_count_releases(view) or ("objects only, no releases" if has_changed else "nothing"), *_list_effects(view)]
+    return _count_releases(view) or ("objects only, no releases" if has_changed else "")
 
 
-def _list_warnings(view: RunView) -> list[str]:
+def _list_check_warnings(view: RunView) -> list[str]:
     """Return one entry per kind of warning, with the code that `bevel-tui help CODE` explains."""
-    # The run has succeeded, so a warning that its gateway might get no address has proved wrong.
-    current = (notice for notice in view.notices if notice.code != "SVC-LBPEND")
-    notices = [n.text for n in current if n.level == "warning" and not n.is_effect and n.step is None]
     checks = {
         check.code or check.id: (
             f"{name_target(check.target, view.endpoints)}: {check.summary} [{check.code or check.id}]"
@@ -178,7 +158,7 @@ def _list_warnings(view: RunView) -> list[str]:
         for check in reversed(view.checks)
         if check.status == "warning"
     }
-    return [*reversed(checks.values()), *dict.fromkeys(notices)]
+    return list(reversed(checks.values()))
 
 
 def _list_addresses(view: RunView) -> list[str]:

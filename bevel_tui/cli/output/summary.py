@@ -15,6 +15,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import cells
 from bevel_tui.views.deployment.run_problems import list_run_problems, list_step_problems
 from bevel_tui.views.deployment.run_progress import count_steps, summarize_result
+from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.endpoint_commands import name_endpoint
 from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.next_steps import NextStep, lines
@@ -35,9 +36,17 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
     if finished is None:
         return
     printer.line(*describe_verdict(printer, view, finished))
+    if finished.outcome in ("ok", "unreachable"):
+        _print_warnings(printer, view)
     print_body = _print_failures if is_short else _print_everything
     print_body(printer, view, finished)
     _print_next_steps(printer, next_steps)
+
+
+def _print_warnings(printer: TextStream, view: RunView) -> None:
+    results = collect_results(view)
+    for warning in (*results.losses, *results.risks, *results.warnings):
+        printer.line("  ", printer.sign("warning"), warning)
 
 
 def _print_everything(printer: TextStream, view: RunView, finished: RunFinished) -> None:
@@ -169,4 +178,4 @@ def _print_times(printer: TextStream, view: RunView, finished: RunFinished) -> N
     if slowest and slowest[0].duration >= 1:
         for number, step in enumerate(slowest):
             label = "longest:" if not number else ""
-            printer.line(f"        {label:<8} {step.cluster}/{step.label} {duration(step.duration)}")
+            printer.line(f"        {label:<8} {step.cluster}/{view.name(step)} {duration(step.duration)}")

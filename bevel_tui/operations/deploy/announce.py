@@ -15,7 +15,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect
-from bevel_tui.records.events import Notice
+from bevel_tui.records.events import PLACEHOLDER_CHARTS, Notice
 from bevel_tui.records.steps import Step
 
 
@@ -53,7 +53,7 @@ def _report_placeholders(run: Run, proposal: Proposal) -> None:
     text = f"Using placeholder charts for: {', '.join(sorted({step.chart for step in placeholders}))}."
     if any(step.origin == "ledger" for step in placeholders):
         text += " Run `bevel-tui doctor` to download Bevel's charts for future rehearsals."
-    run.emit(Notice(text=text))
+    run.emit(Notice(text=text, code=PLACEHOLDER_CHARTS))
 
 
 def emit_effects(run: Run, effects: Iterable[Effect]) -> None:
@@ -61,7 +61,10 @@ def emit_effects(run: Run, effects: Iterable[Effect]) -> None:
     for effect in effects:
         level: Literal["info", "warning"] = "info" if effect.kind == "note" else "warning"
         code = effect.code or None
-        run.emit(Notice(level=level, text=str(effect), code=code, is_effect=True, objects=effect.objects))
+        result = effect.describe_result()
+        run.emit(
+            Notice(level=level, text=str(effect), code=code, is_effect=True, objects=effect.objects, result=result)
+        )
 
 
 def announce_effects(run: Run, proposal: Proposal) -> None:

@@ -31,8 +31,9 @@ from bevel_tui.plan.observed.observed_state import select_each
 from bevel_tui.plan.removal_order import cluster_of, removal_needs, removal_order
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.effects import OTHERS_STAY
-from bevel_tui.records.events import DATA_KEPT, Notice
+from bevel_tui.records.events import DATA_KEPT, NOTHING_INSTALLED, Notice
 from bevel_tui.records.steps import DnsStep, Step
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_all
 
 
@@ -72,7 +73,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
         run.warn(text)
     changing = {cluster_of(step) for step in proposal.removed} | set(_list_emptied_clusters(proposal))
     if not changing and not proposal.staying:
-        run.emit(Notice(text="No part of this network is installed."))
+        run.emit(Notice(text="No part of this network is installed.", code=NOTHING_INSTALLED))
         await _report_ledger_data(run, steps)
         return
     secrets = Secrets.resolve([step for step in proposal.removed if isinstance(step, DnsStep)])
@@ -123,19 +124,23 @@ async def _report_leftovers(run: Run, steps: tuple[Step, ...], kept: frozenset[s
     """
     others = [organization.name for organization in run.network.organizations if not organization.managed]
     if others:
-        run.emit(Notice(text=f"Nothing belonging to {', '.join(others)} was removed.", code=OTHERS_STAY))
+        run.emit(Notice(text=f"Nothing belonging to {join_names(others)} was removed.", code=OTHERS_STAY))
     await _report_ledger_data(run, steps)
-    for step in steps:
-        if not isinstance(step, DnsStep) or step.id in kept:
-            continue
-        if step.managed and step.mode == "manual" and step.update is None:
-            text = (
-                f"DNS: delete the records for {step.domain} that point to this network. "
-                "Otherwise, the next owner of the address could receive their traffic."
-            )
-            if not run.options.purge_data:
-                text += " When you redeploy the network, bevel-tui shows the records for its new address."
-            run.emit(Notice(cluster=step.cluster, text=text))
+    removed = [step for step in steps if isinstance(step, DnsStep) and step.id not in kept]
+    manual = [step for step in removed if step.managed and step.mode == "manual" and step.update is None]
+    result = _advise_on_records(run, join_names(dict.fromkeys(step.domain for step in manual)))
+    for step in manual:
+        run.emit(Notice(cluster=step.cluster, text=_advise_on_records(run, step.domain), result=result))
+
+
+def _advise_on_records(run: Run, domains: str) -> str:
+    text = (
+        f"DNS: delete the records for {domains} that point to this network. "
+        "Otherwise, the next owner of the address could receive their traffic."
+    )
+    if not run.options.purge_data:
+        text += " When you redeploy the network, bevel-tui shows the records for its new address."
+    return text
 
 
 async def _report_ledger_data(run: Run, steps: tuple[Step, ...]) -> None:
@@ -146,7 +151,7 @@ async def _report_ledger_data(run: Run, steps: tuple[Step, ...]) -> None:
     holders = await run.evaluate(lambda running: select_each(running.has_data, filter(running.is_own, ledger)))
     names = dict.fromkeys(f"{step.cluster}/{step.namespace}" for step in holders)
     if names:
-        text = f"Ledger data (volumes, keys and genesis) remains in {', '.join(names)}. The next deployment reuses it."
+        text = f"Ledger data (volumes, keys and genesis) remains in {join_names(names)}. The next deployment reuses it."
         run.emit(Notice(text=text, code=DATA_KEPT))
 
 

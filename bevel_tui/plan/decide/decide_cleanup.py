@@ -29,7 +29,7 @@ from bevel_tui.platforms.common.step_ids import external_dns_id, namespace_id
 from bevel_tui.reachability.dns.external_dns import ExternalDnsController, find_controllers
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice
+from bevel_tui.records.events import LAST_COPY_DELETED, Notice
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, Step
 from bevel_tui.records.text.shell import kubectl, quoted
@@ -174,7 +174,11 @@ def _refuse_last_copies(data: CleanupData, last_copies: Sequence[LastCopy], comm
 
 def _warn_about_loss(cluster: str, copy: LastCopy) -> Notice:
     return Notice(
-        level="warning", cluster=cluster, text=f"{copy.owner} loses {copy.description}.", code="last-copy-deleted"
+        level="warning",
+        cluster=cluster,
+        text=f"{copy.owner} loses {copy.description}.",
+        code=LAST_COPY_DELETED,
+        result=f"{copy.owner} lost {copy.description}.",
     )
 
 

@@ -78,7 +78,8 @@ def warn_about_stopped_services(proposal: Proposal) -> list[Effect]:
         return []
     stopped = join_names(sorted({node.organization for node in nodes - running}))
     sentence = f"{join_names(services)} would remain stopped, because this run does not start the nodes of {stopped}"
-    return [make_effect(LEDGER_STOPS, stopped, sentence, "warning")]
+    result = f"{join_names(services)} remained stopped, because this run did not start the nodes of {stopped}"
+    return [make_effect(LEDGER_STOPS, stopped, sentence, "warning", result=result)]
 
 
 def list_departure_effects(proposal: Proposal) -> list[Effect]:
@@ -135,7 +136,8 @@ def _warn_about_stopping_services(
         else "until the next deployment"
     )
     sentence = f"without {own}, {join_names(services)} would stop for {join_names(remaining)} {end}"
-    return [make_effect(LEDGER_STOPS, own, sentence, "warning")]
+    result = f"without {own}, {join_names(services)} stopped for {join_names(remaining)} {end}"
+    return [make_effect(LEDGER_STOPS, own, sentence, "warning", result=result)]
 
 
 def _find_presences(proposal: Proposal, recorded_state: PermanentFacts, names: Collection[str]) -> dict[str, Presence]:
@@ -240,4 +242,5 @@ def _evaluate_purge(membership: Membership, gone: Collection[str], purged: Colle
         f"without {join_names(leaving)}, {membership.service} would stop permanently: it needs {membership.needed} of the "
         f"{len(membership.members)} {membership.role}s listed on the ledger, and {len(staying)} would remain"
     )
-    return make_effect(QUORUM_LOST, membership.service, sentence, "risk", QUORUM)
+    result = f"without {join_names(leaving)}, {membership.service} has stopped permanently"
+    return make_effect(QUORUM_LOST, membership.service, sentence, "risk", QUORUM, result=result)

@@ -123,7 +123,13 @@ def warn_about_unlisted_organizations(proposal: Proposal, present: Sequence[Step
     named = {None, *(organization.name for organization in proposal.network.organizations)}
     outcome = "deleted with its data" if proposal.command.purge else "stopped"
     return [
-        make_effect("organization-unnamed", name, f"{name} is not in the preset, but is also {outcome}", "warning")
+        make_effect(
+            "organization-unnamed",
+            name,
+            f"{name} is not in the preset, but is also {outcome}",
+            "warning",
+            result=f"{name} is not in the preset, but was also {outcome}",
+        )
         for name in dict.fromkeys(str(step.organization) for step in present if step.organization not in named)
     ]
 

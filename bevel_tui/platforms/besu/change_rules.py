@@ -64,9 +64,13 @@ def _find_allowlist_change(recorded_state: PermanentFacts, wanted: Network) -> I
     )
     if had_list and not read_settings(wanted).node_allowlist:
         sentence = "the allowlist will be disabled: any node that reaches a gateway can connect and read the ledger"
-        yield make_effect("allowlist-ends", wanted.name, sentence, "warning")
+        result = "the allowlist was disabled: any node that reaches a gateway can connect and read the ledger"
+        yield make_effect("allowlist-ends", wanted.name, sentence, "warning", result=result)
     elif read_settings(wanted).node_allowlist and not read_settings(recorded_state.deployed).node_allowlist:
-        yield make_effect("allowlist-begins", wanted.name, "nodes that are not in the preset will be disconnected")
+        result = "nodes that are not in the preset can no longer connect"
+        yield make_effect(
+            "allowlist-begins", wanted.name, "nodes that are not in the preset will be disconnected", result=result
+        )
 
 
 def _find_size_limit(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
@@ -108,7 +112,8 @@ def _find_stopped_departing_validators(recorded_state: PermanentFacts, wanted: N
             f"these validators are not running, so they cannot be voted out and would permanently count as failed: {names}. "
             "Deploy the previous preset to start them, then deploy this one"
         )
-        yield make_effect("leaver-is-stopped", names, sentence, "risk", VALIDATORS)
+        result = f"these validators could not be voted out, and permanently count as failed: {names}"
+        yield make_effect("leaver-is-stopped", names, sentence, "risk", VALIDATORS, result=result)
 
 
 def _find_stalled_vote(recorded_state: PermanentFacts, absent: list[Member]) -> Effect | None:

@@ -34,7 +34,8 @@ def _list_notary_effects(recorded_state: PermanentFacts, wanted: Network) -> Ite
                 f"adding the notary {organization}/{notary} changes the network parameters, so all running nodes and "
                 "notaries restart at the same time"
             )
-            yield make_effect("notary-restarts-nodes", notary, sentence, "warning")
+            result = f"all nodes and notaries restarted, because the notary {organization}/{notary} was added"
+            yield make_effect("notary-restarts-nodes", notary, sentence, "warning", result=result)
 
 
 def _list_password_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

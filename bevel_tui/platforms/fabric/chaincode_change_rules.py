@@ -130,7 +130,8 @@ def _describe_commit(chaincode: Chaincode, last: Definition | None) -> Iterator[
     sentence = f"{number} of {name} is committed on channel {channel}"
     if chaincode.init and committed is None:
         sentence += f", and {chaincode.init[0]} is called"
-    yield make_effect("definition-committed", name, sentence)
+    result = f"{number} of {name} was committed on channel {channel}"
+    yield make_effect("definition-committed", name, sentence, result=result)
     if committed is not None:
         yield from _describe_upgrade(chaincode, committed)
 
@@ -143,7 +144,8 @@ def _describe_upgrade(chaincode: Chaincode, committed: Definition) -> Iterator[E
             f"{chaincode.init[0]} is called again on the existing data of {name} on channel {channel}; "
             "to prevent this, remove `init` from the preset"
         )
-        yield make_effect("first-call-repeated", name, sentence, "warning")
+        result = f"{chaincode.init[0]} was called again on the existing data of {name} on channel {channel}"
+        yield make_effect("first-call-repeated", name, sentence, "warning", result=result)
     if chaincode.external and chaincode.external.address:
         sentence = f"calls to {name} will fail unless the server at {chaincode.external.address} serves the new package"
         yield make_effect("server-unchecked", name, sentence, "warning")
@@ -158,18 +160,21 @@ def _describe_collections(chaincode: Chaincode, committed: Definition) -> Iterat
         old_holders = holders.get(collection.name)
         if old_holders is None:
             sentence = f"{subject} is created for {', '.join(collection.organizations)} and can never be removed"
-            yield make_effect("collection-created", collection.name, sentence)
+            result = f"{subject} was created for {', '.join(collection.organizations)} and can never be removed"
+            yield make_effect("collection-created", collection.name, sentence, result=result)
             continue
         for name in collection.organizations:
             if name not in old_holders:
                 sentence = (
                     f"{name} gains access to {subject}, including the private data that channel members already store"
                 )
-                yield make_effect("collection-gained", name, sentence, "warning")
+                result = f"{name} gained access to {subject}, including its existing private data"
+                yield make_effect("collection-gained", name, sentence, "warning", result=result)
         for name in old_holders:
             if name not in collection.organizations:
                 sentence = f"{name} loses access to {subject}: it receives no new private data, but its peers keep what they have"
-                yield make_effect("collection-lost", name, sentence, "warning")
+                result = f"{name} lost access to {subject}, but its peers keep what they have"
+                yield make_effect("collection-lost", name, sentence, "warning", result=result)
 
 
 def _find_removed_servers(recorded_state: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:

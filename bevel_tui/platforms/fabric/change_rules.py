@@ -45,6 +45,7 @@ from bevel_tui.platforms.fabric.renewal.users import list_users
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.effects import CHANNEL, GENESIS, USER, Effect, make_effect
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.text.enumerations import join_names
 
 _ORDERERS_OF_SYSTEM_CHANNEL = (
     "with Fabric 2.2, the system channel lists the orderers, and new orderers need that channel's latest "
@@ -152,7 +153,8 @@ def _describe_revocations(organization: Organization, previous: Mapping[str, Map
                 sentence = f"user {name}/{user} gets new keys and attributes, and its current certificates are revoked"
             else:
                 sentence = f"user {name}/{user} loses access: its current certificates are revoked"
-            yield make_effect("user-revoked", f"{name}/{user}", sentence, "risk", f"{USER}{name}/{user}")
+            result = f"the previous certificates of user {name}/{user} were revoked"
+            yield make_effect("user-revoked", f"{name}/{user}", sentence, "risk", f"{USER}{name}/{user}", result=result)
 
 
 def _check_orderer_counts(recorded_state: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
@@ -263,8 +265,12 @@ def _describe_unsigned(recorded_state: PermanentFacts, unsigned: UnsignedUpdate)
 def _describe_channels(recorded_state: PermanentFacts, planned: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     names = {channel.name for channel in channels(wanted)}
     for name in planned.new_channels:
+        result = f"channel {name} was created for {join_names(planned.participants[name])}"
         yield make_effect(
-            "channel-created", name, f"channel {name} is created for {', '.join(planned.participants[name])}"
+            "channel-created",
+            name,
+            f"channel {name} is created for {', '.join(planned.participants[name])}",
+            result=result,
         )
     for channel in channels(recorded_state.applied):
         if channel.name not in names and channel.name in planned.participants:
@@ -295,7 +301,8 @@ def _describe_batches(recorded_state: PermanentFacts, wanted: Network) -> Iterat
             sentence = (
                 f"the batch settings of channel {channel.name} change to {', '.join(changes)}; no restart is needed"
             )
-            yield make_effect("batch-changes", channel.name, sentence)
+            result = f"the batch settings of channel {channel.name} changed to {', '.join(changes)}"
+            yield make_effect("batch-changes", channel.name, sentence, result=result)
 
 
 def _describe_update(update: Update) -> Effect:
@@ -303,12 +310,22 @@ def _describe_update(update: Update) -> Effect:
     channel = update.channel
     orderer = update.orderer
     if orderer and update.joins:
-        return make_effect("consenter-joins", name, f"{name}/{orderer} becomes a consenter of channel {channel}")
+        result = f"{name}/{orderer} became a consenter of channel {channel}"
+        return make_effect(
+            "consenter-joins", name, f"{name}/{orderer} becomes a consenter of channel {channel}", result=result
+        )
     if orderer:
-        return make_effect("consenter-leaves", name, f"{name}/{orderer} is removed as a consenter of channel {channel}")
+        result = f"{name}/{orderer} was removed as a consenter of channel {channel}"
+        return make_effect(
+            "consenter-leaves", name, f"{name}/{orderer} is removed as a consenter of channel {channel}", result=result
+        )
     if update.joins:
-        return make_effect("member-joins", name, f"{name} joins channel {channel} and can read its history")
-    return make_effect("member-leaves", name, f"{name} leaves channel {channel}")
+        result = f"{name} joined channel {channel} and can read its history"
+        return make_effect(
+            "member-joins", name, f"{name} joins channel {channel} and can read its history", result=result
+        )
+    result = f"{name} left channel {channel}"
+    return make_effect("member-leaves", name, f"{name} leaves channel {channel}", result=result)
 
 
 def bound(recorded_state: PermanentFacts, organization: str) -> str | None:

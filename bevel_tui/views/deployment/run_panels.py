@@ -15,6 +15,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.run_problems import TALL, list_step_problems
+from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import summarize_reachability
 from bevel_tui.views.problems import draw_problem
@@ -50,7 +51,10 @@ def _list_remarks(view: RunView, finished: RunFinished) -> Iterator[str]:
         yield "bevel-tui removed everything that this run created. Nothing else was changed."
     elif finished.outcome == "interrupted" and not refused(finished):
         yield "The clusters are left as they are. The next run resumes from this point."
-    if view.command == "destroy":
+    if view.command == "destroy" and finished.outcome == "ok":
+        results = collect_results(view)
+        yield from (*results.losses, *results.risks, *results.warnings, *results.changes, *results.notes)
+    elif view.command == "destroy":
         yield from (notice.text for notice in view.notices if notice.step is None)
 
 

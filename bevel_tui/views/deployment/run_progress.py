@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from datetime import tzinfo
 
 from bevel_tui.records.effects import OTHERS_STAY
-from bevel_tui.records.events import RunFinished
+from bevel_tui.records.events import DATA_KEPT, NOTHING_INSTALLED, RunFinished
 from bevel_tui.views.deployment.run_topics import describe_work
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
 from bevel_tui.views.state import RunView
@@ -47,7 +47,7 @@ def _summarize_run(view: RunView) -> tuple[str, str, str]:
 def summarize_result(view: RunView, finished: RunFinished, *, names_network: bool = True) -> tuple[str, str]:
     """Return the state of a finished run and the first sentence of its summary."""
     subject = _name_subject(view, names_network)
-    done = _DONE.get(view.command, "done")
+    done = "stopped" if view.keeps_data else _DONE.get(view.command, "done")
     if finished.exit_code == 0:
         state = "ok"
     elif finished.outcome == "interrupted":
@@ -76,6 +76,11 @@ def _name_subject(view: RunView, names_network: bool) -> str:
 def _describe_outcome(view: RunView, finished: RunFinished, done: str) -> str:
     took = duration(view.elapsed())
     if finished.outcome == "ok":
+        codes = {notice.code for notice in view.notices}
+        if NOTHING_INSTALLED in codes:
+            return "was already stopped" if DATA_KEPT in codes else "is not deployed, so nothing was changed"
+        if view.command == "destroy" and not view.keeps_data:
+            return f"was removed (took {took})"
         is_reachable = view.command == "deploy" and any(c.status == "ok" and c.id == "protocol" for c in view.checks)
         return f"is {done}{' and reachable' if is_reachable else ''} (took {took})"
     if finished.outcome == "unreachable":

@@ -15,7 +15,7 @@ from bevel_tui.views.state import RunView
 @pytest.mark.parametrize(
     ("kept_by", "headline"),
     [
-        (None, "Network n (besu) is removed (took 1.0 s)."),
+        (None, "Network n (besu) was removed (took 1.0 s)."),
         ("Flux", "Network n (besu) is still partly running: other tools manage 1 release."),
     ],
 )

@@ -87,7 +87,15 @@ async def restart_validators(
         text = "Restarting all validators to reset their increased round timeouts."
         sets = tuple(locate_in_cluster(node.cluster, ref) for node in validators for ref in list_consensus_sets(node))
         ctx.emit(
-            Notice(step=step.id, cluster=step.cluster, text=text, code="nodes-restart", is_effect=True, objects=sets)
+            Notice(
+                step=step.id,
+                cluster=step.cluster,
+                text=text,
+                code="nodes-restart",
+                is_effect=True,
+                objects=sets,
+                result="all validators restarted to reset their round timeouts",
+            )
         )
         await gather_all(_delete_pods(describe_validator(ctx, node)) for node in validators)
         ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=("the validators to produce a block",)))

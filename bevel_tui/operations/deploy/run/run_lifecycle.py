@@ -240,6 +240,7 @@ class Run:
                 helm=helm,
                 steps=tuple(to_planned_step(step, existed=step.id in existing_ids) for step in chosen),
                 critical_path=self.plan.critical_path() if self.command.name == "deploy" else (),
+                keeps_data=self.command.name == "destroy" and not self.options.purge_data,
             )
         )
         for access in self.clusters.values():

@@ -37,15 +37,22 @@ _HANDLING_FIELDS = ("filters", "backendRefs", "backend")
 
 @dataclass(frozen=True, slots=True)
 class AccessChange:
-    """A change in who can connect. `sentence` contains the placeholders ``{objects}`` and ``{cluster}``."""
+    """A change in who can connect. `sentence` and `result` contain the placeholders ``{objects}`` and ``{cluster}``."""
 
     code: str
     kind: Announced
     sentence: str
+    result: str = ""
 
 
-def _warn(reason: str) -> AccessChange:
-    return AccessChange("access-widens", "warning", f"access may widen through {{objects}} in {{cluster}}: {reason}")
+def _warn(reason: str, result: str = "") -> AccessChange:
+    way = "through {objects} in {cluster}"
+    return AccessChange(
+        "access-widens",
+        "warning",
+        f"access may widen {way}: {reason}",
+        f"access may have widened {way}: {result or reason}",
+    )
 
 
 def compare_access(kind: str, before: Object | None, after: Object | None) -> Iterator[AccessChange]:
@@ -62,7 +69,7 @@ def compare_access(kind: str, before: Object | None, after: Object | None) -> It
     else:
         yield from _compare_annotations(KubeObject(before), KubeObject(after))
         if not _is_restriction(before.get("spec"), after.get("spec")):
-            yield _warn("the routing rules change")
+            yield _warn("the routing rules change", "the routing rules changed")
 
 
 def _is_exposed(service: KubeService) -> bool:
@@ -81,7 +88,7 @@ def _compare_services(before: KubeService, after: KubeService) -> Iterator[Acces
     old_type = before.type or "ClusterIP"
     new_type = after.type or "ClusterIP"
     if old_type != new_type:
-        yield _warn(f"the type changes from {old_type} to {new_type}")
+        yield _warn(f"the type changes from {old_type} to {new_type}", f"the type is now {new_type}")
     opened = _list_ports(after, before)
     if opened:
         sentence = f"clients can also connect to {_format_ports(opened)} of {{objects}} in {{cluster}}"
@@ -159,9 +166,9 @@ def _compare_annotations(before: KubeObject, after: KubeObject) -> Iterator[Acce
         if old == new or _UNRELATED_ANNOTATION.match(name):
             continue
         if old is not None:
-            yield _warn(f"annotation {name} {'is removed' if new is None else 'changes'}")
+            yield _warn(f"annotation {name} {'is removed' if new is None else 'changes'}", f"annotation {name} changed")
         elif not _RESTRICTING_ANNOTATION.fullmatch(f"{name}={new}"):
-            yield _warn(f"annotation {name} is added")
+            yield _warn(f"annotation {name} is added", f"annotation {name} was added")
 
 
 def _is_restriction(before: object, after: object, field: str = "") -> bool:
@@ -208,7 +215,7 @@ def _compare_policies(before: Object | None, after: Object | None) -> Iterator[A
         yield from _describe_new_policy(KubeObject(after).spec)
         return
     if after is None:
-        yield _warn("the policy is deleted")
+        yield _warn("the policy is deleted", "the policy was deleted")
         return
     old = KubeObject(before).spec
     new = KubeObject(after).spec

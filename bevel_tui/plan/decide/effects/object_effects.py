@@ -25,11 +25,12 @@ _MAX_LISTED = 3
 
 @dataclass(frozen=True, slots=True)
 class _Outcome:
-    """What happens to an object. `sentence` contains the placeholders ``{objects}`` and ``{cluster}``."""
+    """What happens to an object. `sentence` and `result` contain the placeholders ``{objects}`` and ``{cluster}``."""
 
     code: str
     kind: Announced
     sentence: str
+    result: str = ""
     is_loss: bool = False
 
 
@@ -46,14 +47,28 @@ _GAPS = {
     ),
 }
 _GATEWAY_RESTART = _Outcome(
-    "gateway-changes", "note", "the gateway in cluster {cluster} is updated; open connections may drop"
+    "gateway-changes",
+    "note",
+    "the gateway in cluster {cluster} is updated; open connections may drop",
+    "the gateway in cluster {cluster} was updated",
 )
-_RECREATED = _Outcome("access-widens", "warning", "access may widen: the run recreates {objects} in {cluster}")
+_RECREATED = _Outcome(
+    "access-widens",
+    "warning",
+    "access may widen: the run recreates {objects} in {cluster}",
+    "access may have widened: recreated {objects} in {cluster}",
+)
 _SERVICE_RESTORED = _Outcome(
-    "access-widens", "note", "the run restores {objects} in {cluster}, so that clients can connect again"
+    "access-widens",
+    "note",
+    "the run restores {objects} in {cluster}, so that clients can connect again",
+    "restored {objects} in {cluster}",
 )
 _DELETION_LOST = _Outcome(
-    "value-overwritten", "warning", "resuming the network will undo the manual deletion of {objects} in {cluster}"
+    "value-overwritten",
+    "warning",
+    "resuming the network will undo the manual deletion of {objects} in {cluster}",
+    "the manual deletion of {objects} in {cluster} was undone",
 )
 
 
@@ -77,7 +92,9 @@ def list_restart_effects(changes: Iterable[ObjectChange], gateway_ids: set[str])
     outcomes = []
     for change in filter(replaces_pods, changes):
         verb = "restart" if change.is_certain else "may restart"
-        restart = _Outcome("pods-restart", "note", f"the pods of {{objects}} in {{cluster}} {verb}")
+        done = "restarted" if change.is_certain else "may have restarted"
+        pods = "the pods of {objects} in {cluster}"
+        restart = _Outcome("pods-restart", "note", f"{pods} {verb}", f"{pods} {done}")
         outcomes.append((change, _GATEWAY_RESTART if change.step_id in gateway_ids else restart))
     return _group_outcomes(outcomes)
 
@@ -102,20 +119,23 @@ def _classify(change: ObjectChange) -> Iterator[_Outcome]:
         if change.is_deleted_manually:
             yield _SERVICE_RESTORED if change.ref.kind == "Service" else _RECREATED
         else:
-            yield _Outcome(access.code, access.kind, access.sentence)
+            yield _Outcome(access.code, access.kind, access.sentence, access.result)
 
 
 def _classify_data(change: ObjectChange) -> Iterator[_Outcome]:
+    place = "{objects} in {cluster}"
     if change.after is None and change.is_data:
         verb = "permanently deletes" if change.is_certain else "may permanently delete"
-        yield _Outcome("data-deleted", "warning", f"the run {verb} {{objects}} in {{cluster}}", is_loss=True)
+        done = "permanently deleted" if change.is_certain else "may have permanently deleted"
+        yield _Outcome("data-deleted", "warning", f"the run {verb} {place}", f"{done} {place}", is_loss=True)
     elif change.after is None:
-        yield _Outcome(
-            "data-deleted", "note", "the run deletes {objects} in {cluster}, which a deployment can recreate"
-        )
+        place += ", which a deployment can recreate"
+        yield _Outcome("data-deleted", "note", f"the run deletes {place}", f"deleted {place}")
     elif not KubeObject(change.before).data.items() <= KubeObject(change.after).data.items():
         verb = "replaces" if change.is_certain else "may replace"
-        yield _Outcome("secret-replaced", "note", f"the run {verb} the content of {{objects}} in {{cluster}}")
+        done = "replaced" if change.is_certain else "may have replaced"
+        content = f"the content of {place}"
+        yield _Outcome("secret-replaced", "note", f"the run {verb} {content}", f"{done} {content}")
 
 
 def _group_outcomes(outcomes: Iterable[tuple[ObjectChange, _Outcome]]) -> list[Effect]:
@@ -134,5 +154,6 @@ def _describe_group(outcome: _Outcome, changes: Sequence[ObjectChange]) -> Effec
     names = join_names(sorted({name_object(change.ref) for change in changes}), most=_MAX_LISTED)
     clusters = join_names(sorted({change.cluster for change in changes}))
     sentence = outcome.sentence.replace("{objects}", names).replace("{cluster}", clusters)
-    effect = make_effect(outcome.code, clusters, sentence, outcome.kind)
+    result = outcome.result.replace("{objects}", names).replace("{cluster}", clusters)
+    effect = make_effect(outcome.code, clusters, sentence, outcome.kind, result=result)
     return replace(effect, objects=tuple(sorted({change.place for change in changes})), is_loss=outcome.is_loss)

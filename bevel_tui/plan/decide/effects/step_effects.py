@@ -158,7 +158,8 @@ def _list_timer_resets(proposal: Proposal, nodes: Sequence[NodeChange]) -> list[
         return []
     sentence = "all validators may restart together, because the ledger has lost its quorum"
     workloads = tuple(workload for step in validators for workload in _list_node_workloads(step))
-    return [replace(make_effect("nodes-restart", "validator", sentence), objects=workloads)]
+    result = "all validators may have restarted together, because the ledger had lost its quorum"
+    return [replace(make_effect("nodes-restart", "validator", sentence, result=result), objects=workloads)]
 
 
 def _list_lanes(proposal: Proposal) -> list[set[str]]:
@@ -218,4 +219,5 @@ def _list_corrections(proposal: Proposal) -> list[Effect]:
         for correction in decision.corrections
     }
     sentence = f"the changed releases also get these corrections: {', '.join(names)}"
-    return [make_effect("corrections", proposal.plan.network_name, sentence)] if names else []
+    result = f"applied these corrections: {', '.join(names)}"
+    return [make_effect("corrections", proposal.plan.network_name, sentence, result=result)] if names else []

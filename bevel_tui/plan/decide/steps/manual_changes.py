@@ -182,9 +182,16 @@ def describe_lost(cluster: str, change: ChangedObject, *, is_certain: bool = Tru
     """Return an effect for each manually set value that is lost when the change is reverted."""
     place = locate_in_cluster(cluster, ObjectRef("", change.kind, change.name, change.namespace))
     sentence = f"a manual change to {name_object(change)} in {cluster} {'is' if is_certain else 'may be'} lost"
+    result = f"a manual change to {name_object(change)} in {cluster} {'was' if is_certain else 'may have been'} lost"
     return [
         replace(
-            make_effect("value-overwritten", place, f"{sentence}: {describe_edit(change, field)}", "warning"),
+            make_effect(
+                "value-overwritten",
+                place,
+                f"{sentence}: {describe_edit(change, field)}",
+                "warning",
+                result=f"{result}: {describe_edit(change, field)}",
+            ),
             objects=(place,),
         )
         for field in change.fields

@@ -69,20 +69,26 @@ def _list_effects(proposal: Proposal, org: OrganizationCertificates, record: Rev
     for user in sorted(unfinished):
         outcome = "gets new keys" if user in org.own.list_users(org.organization) else "loses access"
         sentence = f"user {name}/{user} {outcome}, because an earlier run started or completed its revocation"
-        yield make_effect("user-revoked", f"{name}/{user}", sentence, "note", f"{USER}{name}/{user}")
+        result = f"the revocation of user {name}/{user}, which an earlier run started, is complete"
+        yield make_effect("user-revoked", f"{name}/{user}", sentence, "note", f"{USER}{name}/{user}", result=result)
     for user, deviation in user_states.list_deviations(org).items():
         consent = f"{USER}{name}/{user}"
         sentence = f"user {name}/{user} {deviation}"
         if consent in proposal.command.allowed:
-            yield make_effect("user-revoked", f"{name}/{user}", f"{sentence}; this run revokes it", "risk", consent)
+            result = f"revoked the outdated certificate of user {name}/{user}"
+            yield make_effect(
+                "user-revoked", f"{name}/{user}", f"{sentence}; this run revokes it", "risk", consent, result=result
+            )
         elif user not in unfinished:
             sentence += f". To revoke it, run: bevel-tui deploy {proposal.network.name} --allow-destructive {consent}"
             yield make_effect(USER_STAYS, f"{name}/{user}", sentence, "warning", consent)
     identities, serials = list_requested_revocations(proposal, org, record)
     user_states.refuse_own(org, identities, serials)
     if identities or serials:
-        sentence = f"{name} revokes {', '.join([*map(ascii, identities), *(f'{serial:x}' for serial in serials)])}"
-        yield make_effect("strangers-revoked", name, sentence, "warning")
+        revoked = ", ".join([*map(ascii, identities), *(f"{serial:x}" for serial in serials)])
+        yield make_effect(
+            "strangers-revoked", name, f"{name} revokes {revoked}", "warning", result=f"{name} revoked {revoked}"
+        )
 
 
 def _may_be_missing_lists(proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord) -> bool:

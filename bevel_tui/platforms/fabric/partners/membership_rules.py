@@ -206,10 +206,11 @@ class _SharedChannel:
                 f"{name} cannot leave channel {self.name} while it is named in {join_names(users)}; change that first"
             )
             return make_effect("partner-still-named", name, sentence, "never")
-        sentence = f"{name} is removed from channel {self.name}: it gets no new blocks, but keeps the data that it has"
+        outcome = f"channel {self.name}: it gets no new blocks, but keeps the data that it has"
         if self._read_members() is None:
-            sentence += ". The channel cannot be read, so policies that were changed by hand may still name it"
-        return make_effect("partner-leaves", name, sentence, "risk", name)
+            outcome += ". The channel cannot be read, so policies that were changed by hand may still name it"
+        result = f"{name} was removed from {outcome}"
+        return make_effect("partner-leaves", name, f"{name} is removed from {outcome}", "risk", name, result=result)
 
     def _list_references(self, name: str) -> Iterator[str]:
         """Yield the policies and chaincodes that will still name a partner after the deployment."""

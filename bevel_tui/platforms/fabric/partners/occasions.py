@@ -97,7 +97,8 @@ def describe_admission(network: Network, partner: ExternalOrganization, channel:
     name = partner.name
     msp = partner.definition.msp
     sentence = f"{name} ({msp.id}) joins channel {channel} and can read its whole history, which cannot be undone"
-    yield make_effect("partner-joins", name, sentence, "warning")
+    result = f"{name} ({msp.id}) joined channel {channel} and can read its whole history"
+    yield make_effect("partner-joins", name, sentence, "warning", result=result)
     for part, title in ((MspPart.ROOTS, "root CA"), (MspPart.TLS_ROOTS, "TLS root CA")):
         for fingerprint in msp.list_fingerprints(part):
             yield make_effect(
@@ -119,4 +120,5 @@ def describe_admission(network: Network, partner: ExternalOrganization, channel:
 def describe_majority(channel: str, own_count: int, total: int) -> Effect:
     """Return the effect that states a channel's new majority."""
     sentence = f"a majority of channel {channel} becomes {count_majority(total)} of {total} members, of which you operate {own_count}"
-    return make_effect("majority-changes", channel, sentence)
+    result = f"a majority of channel {channel} is now {count_majority(total)} of {total} members, of which you operate {own_count}"
+    return make_effect("majority-changes", channel, sentence, result=result)

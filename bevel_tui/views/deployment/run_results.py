@@ -1,0 +1,48 @@
+"""Sort the notices of a run that has completed its changes into losses, warnings, changes and notes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from bevel_tui.records.events import LAST_COPY_DELETED, REMOVAL_LISTED, Notice
+from bevel_tui.views.state import RunView
+
+#: forecasts that the end of the run makes obsolete: what it will delete, and that its gateway may get no address
+_OBSOLETE = (REMOVAL_LISTED, "SVC-LBPEND")
+
+
+@dataclass(slots=True)
+class RunResults:
+    """What a run did, from the most severe to the least. `risks` are the warnings that the run's own changes caused."""
+
+    losses: list[str] = field(default_factory=list)
+    risks: list[str] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
+    changes: list[str] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+
+
+def collect_results(view: RunView) -> RunResults:
+    """Return a sentence for each notice that still matters. The run must have completed its changes."""
+    results = RunResults()
+    for notice in view.notices:
+        group = _choose_group(results, notice)
+        sentence = notice.result or notice.text
+        if _is_lasting(view, notice) and sentence not in group:
+            group.append(sentence)
+    return results
+
+
+def _is_lasting(view: RunView, notice: Notice) -> bool:
+    if notice.step is None or notice.is_effect:
+        return notice.code not in _OBSOLETE
+    return view.command == "destroy" and notice.level == "warning"  # the step has left something behind
+
+
+def _choose_group(results: RunResults, notice: Notice) -> list[str]:
+    is_warning = notice.level == "warning"
+    if notice.code in ("nodes-remove", LAST_COPY_DELETED) or (notice.code == "data-deleted" and is_warning):
+        return results.losses
+    if notice.is_effect:
+        return results.risks if is_warning else results.changes
+    return results.warnings if is_warning else results.notes
