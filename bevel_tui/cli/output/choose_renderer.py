@@ -51,7 +51,7 @@ def choose(
         return LiveView(console, unicode=TextStream(err).unicode)
     from bevel_tui.cli.output.lines import LineRenderer
 
-    return LineRenderer(err, colour=coloured)
+    return LineRenderer(err, colour=coloured, is_brief=output != "plain")
 
 
 def results(

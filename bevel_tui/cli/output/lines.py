@@ -31,9 +31,16 @@ _RUN = ("run", "bold")
 
 
 class LineRenderer(Renderer):
-    """Prints events to `stderr`, with timestamps in the time zone `zone` (by default, local time)."""
+    """Prints events to `stderr`, with timestamps in the time zone `zone` (by default, local time).
 
-    def __init__(self, stderr: TextIO, *, colour: bool = False, zone: tzinfo | None = None) -> None:
+    With `is_brief`, a deployment to an existing network only reports changes, problems and long waits.
+    """
+
+    def __init__(
+        self, stderr: TextIO, *, colour: bool = False, zone: tzinfo | None = None, is_brief: bool = False
+    ) -> None:
+        self._is_brief = is_brief
+        self._omits_routine = False
         self._printer = TextStream(stderr, colour)
         self._zone = zone
         self.view = RunView()
@@ -72,7 +79,25 @@ class LineRenderer(Renderer):
     def handle(self, event: events.AnyEvent) -> None:
         """Apply the event to the view, and print it if it is worth reporting."""
         self.view.apply(event)
-        self._printers[type(event)](event)
+        if not (self._omits_routine and self._is_routine(event)):
+            self._printers[type(event)](event)
+
+    def _is_routine(self, event: events.AnyEvent) -> bool:
+        """Return whether a run that finds everything in order would also emit this event."""
+        match event:
+            case events.StepStarted():
+                is_new = event.release and not self.view.steps[event.step].existed
+                return event.attempt == 1 and not is_new
+            case events.StepFinished():
+                is_as_expected = event.outcome == "unchanged" or (event.kind, event.outcome) == ("check", "ok")
+                return is_as_expected and event.step not in self._printed_waits
+            case events.DnsReady():
+                return not event.behind and (event.cluster, event.domain) not in self._printed_records
+            case events.AddressKnown():
+                return all(step.applied is None for step in self.view.clusters[event.cluster].steps)
+            case events.CheckDone():
+                return event.result.status == "ok"
+        return isinstance(event, events.Notice) and event.code == events.PLACEHOLDER_CHARTS
 
     def tick(self, now: float) -> None:
         """Print any rate-limited lines that are now due, and a heartbeat if needed."""
@@ -112,6 +137,8 @@ class LineRenderer(Renderer):
     # ------------------------------------------------------------ events
 
     def _print_run_started(self, event: events.RunStarted) -> None:
+        has_nodes = any(step.is_node and step.existed for step in event.steps)
+        self._omits_routine = self._is_brief and event.command == "deploy" and has_nodes
         self._width = max((len(name) for name in event.clusters), default=0)
         description = f"{event.command} network {event.network} ({event.platform}) on {', '.join(event.clusters)}"
         self._report(event, _RUN, f"{description}; {plural(len(event.steps), 'step')}")
@@ -133,6 +160,8 @@ class LineRenderer(Renderer):
 
     def _print_waits(self, now: float) -> None:
         for step in self.view.list_steps("running"):
+            if self._omits_routine and step.applied is None and step.elapsed(now) < WAITING_LINE_INTERVAL:
+                continue
             last_printed, last_reasons = self._printed_waits.get(step.id, (float("-inf"), ()))
             if step.waiting_for not in ((), last_reasons) and now - last_printed >= WAITING_LINE_INTERVAL:
                 self._printed_waits[step.id] = (now, step.waiting_for)
