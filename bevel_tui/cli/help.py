@@ -8,6 +8,7 @@ import click
 
 from bevel_tui.cli.common.command_names import SHOWS_ALL
 from bevel_tui.records.errors import EXIT, REMEDY, BevelError, Code
+from bevel_tui.records.text.enumerations import join_names
 
 
 @click.command(hidden=True)
@@ -46,7 +47,7 @@ def _explain_code(code: str) -> str:
     """Return a Markdown explanation of a code and its remedy. The lookup ignores case. Raises BevelError(USAGE)."""
     text = _explain_diagnosis(code.upper()) or _explain_check(code.lower()) or _explain_error(code.lower())
     if text is None:
-        similar_codes = " or ".join(_list_similar_codes(code))
+        similar_codes = join_names(_list_similar_codes(code), "or")
         raise BevelError(
             Code.USAGE,
             f"There is no command or code named {code!r}.",

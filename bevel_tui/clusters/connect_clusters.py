@@ -20,6 +20,7 @@ from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_outcomes
 
 #: connects to a context, given its name and a kubeconfig path (None for the default files)
@@ -70,7 +71,7 @@ async def connect_all(
     ]
     if gone and await _is_deployed_in(opened.values(), network.name):
         error.remedy = (
-            f"{error.remedy} Only if {' and '.join(gone)} no longer exists: {_advise_on_lost_clusters(network, gone)}"
+            f"{error.remedy} Only if {join_names(gone)} no longer exists: {_advise_on_lost_clusters(network, gone)}"
         )
     await close_connections(opened.values())
     raise error

@@ -17,6 +17,7 @@ from typing import Any
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.steps import HandoffStep
+from bevel_tui.records.text.enumerations import join_names
 
 _PEM = re.compile(rb"-----BEGIN [A-Z0-9 ]*PRIVATE KEY")
 #: a secp256k1 node key in the format of Besu and Quorum: 32 bytes in hexadecimal and nothing else
@@ -154,7 +155,7 @@ def _reduce_source(step: HandoffStep, source: KubeObject) -> tuple[KubeObject, t
         leaves = {}
     missing = [field for field in step.keep_fields if field not in leaves]
     if missing:
-        raise _missing_data_error(step, f"Key {key} of {_describe_source(step)} is missing {' and '.join(missing)}")
+        raise _missing_data_error(step, f"Key {key} of {_describe_source(step)} is missing {join_names(missing)}")
     reduced: dict[str, Any] = {}
     for field in step.keep_fields:
         _refuse_private(step, f"{key} ({field})", str(leaves[field]).encode())

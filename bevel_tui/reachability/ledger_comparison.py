@@ -98,10 +98,8 @@ def _report_problems(channel: ChannelHealth) -> Iterator[CheckResult]:
 
 def _report_lag(node: LedgerMetrics, front: LedgerMetrics) -> CheckResult:
     if node.channel:
-        own = _count_blocks(node)
-        most = _count_blocks(front)
-        summary = f"the peer is behind in channel {node.channel} ({own} of {most} blocks)"
-        return _report_at(node, "ledger-behind", summary, [f"{front.node}: {most} blocks"], _PEER_BEHIND)
+        summary = f"the peer is behind in channel {node.channel} (at block {node.height or 0} of {front.height})"
+        return _report_at(node, "ledger-behind", summary, [f"{front.node}: latest block {front.height}"], _PEER_BEHIND)
     summary = f"the node is behind (at block {node.height} of {front.height})"
     ages = f"this node's latest block is {node.block_age:.0f} s old, but block {front.height} on {front.node} is only {front.block_age:.0f} s old"
     return _report_at(node, "ledger-behind", summary, [ages], _NODE_BEHIND)
@@ -165,10 +163,10 @@ def describe_channels(results: Iterable[CheckResult]) -> Iterator[str]:
 
 def _describe_channel(channel: ChannelHealth) -> str:
     text = f"{channel.name}: no blocks"
-    lengths = sorted(map(_count_blocks, channel.peers))
-    if lengths:
-        span = " to ".join(map(str, dict.fromkeys((lengths[0], lengths[-1]))))
-        text = f"{channel.name}: {span} blocks on {_count_peers(len(lengths))}"
+    heights = sorted(peer.height or 0 for peer in channel.peers)
+    if heights:
+        span = f"block {heights[0]}" if heights[0] == heights[-1] else f"blocks {heights[0]} to {heights[-1]}"
+        text = f"{channel.name}: {_count_peers(len(heights))} at {span}"
     active, size = channel.count_voters()
     return f"{text}, {active} of {size} orderers active" if channel.voters else text
 
@@ -192,10 +190,6 @@ def describe_blocks(results: Sequence[CheckResult]) -> Iterator[str]:
         yield f"all {len(heights)} nodes have the same blocks" + ("" if has_sent else f" (latest: {min(heights)})")
     elif heights and not has_sent:
         yield f"block {heights[0]}"
-
-
-def _count_blocks(figures: LedgerMetrics) -> int:
-    return (figures.height or 0) + 1
 
 
 def _count_peers(count: int) -> str:

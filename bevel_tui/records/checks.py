@@ -62,6 +62,12 @@ SOURCE_RANGES_FACT = "source-ranges"
 _DEFAULT_PORTS = {"http": 80, "ws": 80, "https": 443, "wss": 443}
 
 
+def name_connection(target: str) -> str:
+    """Name the target of a check between two clusters, such as ``west -> east``. Return "" for any other target."""
+    source, arrow, destination = target.partition(" -> ")
+    return f"the connection from {source} to {destination}" if arrow else ""
+
+
 def split_target(target: str) -> tuple[str, int | None]:
     """Return the host and port of a check's target, which can be a host, ``host:port`` or a URL."""
     scheme, _, address = target.rpartition("://")

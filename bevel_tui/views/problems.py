@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.views.state_labels import Line, Span, draw_sign, few, glyph, strip_styles, style, word
+from bevel_tui.views.state_labels import Line, Span, draw_sign, glyph, strip_styles, style, word
 from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
 
 if TYPE_CHECKING:
@@ -84,8 +84,11 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
 
 
 def _describe_location(finding: Finding) -> str:
+    from bevel_tui.records.checks import name_connection
     from bevel_tui.views.finding_subject import name_subject
 
+    if connection := name_connection(finding.name):
+        return connection
     if finding.kind == "Ledger" and finding.code in _ABOUT_NETWORK:
         return f"the ledger of {finding.name}"
     if finding.kind != "Ledger" and finding.name == finding.cluster:
@@ -183,9 +186,9 @@ def _list_trace_paragraphs(problem: Problem, label: str, *, unicode: bool) -> li
 
 def _describe_affected(problem: Problem) -> str:
     fitting = sum(length <= _PLACES_WIDTH for length in accumulate(map(len, problem.places[:_NAMED_PLACES])))
-    places = few(problem.places, max(1, fitting))
+    places = join_names(problem.places, most=max(1, fitting))
     consequences = join_names(problem.consequences)
-    return f"{places}; as a result, {consequences}" if places and consequences else places or consequences
+    return f"{places}, and therefore {consequences}" if places and consequences else places or consequences
 
 
 def draw_problem(problem: Problem, canvas: Canvas, *, evidence: bool = True) -> list[Line]:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter, deque
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Literal
 
+from bevel_tui.platforms.common.step_ids import RELEASE_PURPOSES, describe_material
 from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import ExitCode
@@ -101,6 +103,8 @@ class StepView:
     #: the most recent log lines and events; the journal has all of them
     logs: deque[events.LogLine] = field(default_factory=lambda: deque(maxlen=KEPT))
     history: deque[tuple[float, str]] = field(default_factory=lambda: deque(maxlen=KEPT))
+    #: the position among the steps that have the same place and purpose
+    ordinal: int = 1
 
     @property
     def label(self) -> str:
@@ -192,6 +196,22 @@ class StepView:
         if finding.id not in findings or findings[finding.id].cause != finding.cause:
             self.history.append((event.time, f"{finding.code}: {finding.cause}"))
         self.findings = list((findings | {finding.id: finding}).values())
+
+
+def describe_purpose(step: StepView) -> str:
+    """Return the release name or a short description of what the step does."""
+    if step.kind == "handoff":
+        material, _, route = step.id.removeprefix("handoff/").partition("/")
+        target = route.rpartition("->")[2].partition("/")[0]
+        words = describe_material(material)
+        return f"send {words} to {target}" if "->" in route else f"share {words}"
+    if step.kind == "check":
+        return "checks from a pod" if step.id == f"{step.cluster}/matrix" else "checks from this machine"
+    if step.kind == "keys":
+        return f"keys for {step.id.rpartition('/')[2]}"
+    label = re.sub(r"-[0-9a-f]{8}$", "", step.label)  # the digest that distinguishes releases means nothing to users
+    label = RELEASE_PURPOSES.get(label, label)
+    return {"address": "gateway address", "dns": "DNS records", "cluster": "cluster"}.get(step.kind, label)
 
 
 @dataclass(slots=True)

@@ -14,7 +14,17 @@ from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.run_parts import BAD, DONE, KEPT, ClusterProgress, DnsView, OrganizationView, StepState, StepView
+from bevel_tui.views.run_parts import (
+    BAD,
+    DONE,
+    KEPT,
+    ClusterProgress,
+    DnsView,
+    OrganizationView,
+    StepState,
+    StepView,
+    describe_purpose,
+)
 
 #: extra seconds by which any step may overrun its estimate before the remaining time is considered unknown
 _GRACE_SECONDS = 30.0
@@ -54,6 +64,7 @@ class RunView:
     #: the number of steps for each (cluster, label), and the total number of steps when that was last counted
     _labels: Counter[tuple[str, str]] = field(default_factory=Counter, repr=False)
     _counted: int = 0
+    _purposes: Counter[tuple[str, str | None, str]] = field(default_factory=Counter, repr=False)
     _retries: dict[tuple[str, ...], events.CheckRetried] = field(default_factory=dict, repr=False)
 
     @classmethod
@@ -324,6 +335,10 @@ class RunView:
         return step
 
     def _add_step(self, step: StepView) -> None:
+        owner = None if step.kind == "handoff" else step.organization  # handoffs are listed without their owner
+        purpose = (step.cluster, owner, describe_purpose(step))
+        self._purposes[purpose] += 1
+        step.ordinal = self._purposes[purpose]
         self.steps[step.id] = step
         organizations = self._ensure_cluster(step.cluster).organizations
         organizations.setdefault(step.organization, OrganizationView(step.organization)).steps[step.id] = step

@@ -69,7 +69,7 @@ def test_peers_of_a_busy_channel_are_in_step() -> None:
 def test_the_ledger_line_counts_only_peers_that_report() -> None:
     silent = [result(f"peer{i}") for i in range(3)]  # without metrics
     answers = [peer("a", 10, 14), peer("b", 12, 16), *silent, *orderers("1/1/1")]
-    assert list(describe_channels(answers)) == ["channel c: 14 to 16 blocks on 2 peers, 1 of 1 orderers active"]
+    assert list(describe_channels(answers)) == ["channel c: 2 peers at blocks 13 to 15, 1 of 1 orderers active"]
 
 
 def test_a_peer_that_gets_no_blocks_is_behind() -> None:

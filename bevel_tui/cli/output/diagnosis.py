@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.cli.output.ledger_line import describe_ledgers
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.short_findings import get_short_cause
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import CheckResult, name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
@@ -83,7 +83,7 @@ def _choose_explained(groups: Sequence[list[Finding]]) -> list[list[Finding]]:
 def _print_consequences(printer: TextStream, consequences: Sequence[Finding]) -> None:
     arrow = "└" if printer.unicode else "-"
     for group in group_by_cause(consequences):
-        subjects = few([f"{name_subject(finding)} in {finding.cluster}" for finding in group])
+        subjects = few([name_connection(each.name) or f"{name_subject(each)} in {each.cluster}" for each in group])
         printer.line(f"   {arrow} {group[0].code} {subjects}: {get_short_cause(group[0])}", hang=5)
 
 

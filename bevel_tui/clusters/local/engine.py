@@ -21,6 +21,7 @@ from bevel_tui.clusters.local_networks import EngineName
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import printable
+from bevel_tui.records.text.enumerations import join_names
 
 #: the variable that kind uses to select a container engine
 ENGINE_VARIABLE = "KIND_EXPERIMENTAL_PROVIDER"
@@ -141,7 +142,9 @@ async def find_engine(wanted: EngineName | None) -> Engine:
         break
     else:
         reasons += failures
-        remedies.append(f"Install or start {' or '.join(names)}, and check that `{names[0]} info` works without sudo.")
+        remedies.append(
+            f"Install or start {join_names(names, 'or')}, and check that `{names[0]} info` works without sudo."
+        )
     message = "Local clusters require kind and a running docker or podman."
     raise BevelError(Code.LOCAL, message, details=tuple(reasons), remedy=" ".join(remedies))
 

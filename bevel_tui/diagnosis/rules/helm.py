@@ -38,6 +38,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
+from bevel_tui.records.text.enumerations import join_names
 
 #: how long an operation can be pending before it counts as interrupted (ten minutes, as in the engine's repair table)
 _INTERRUPTED_AFTER_SECONDS = 600.0
@@ -175,10 +176,10 @@ def _report_missing_steps(
     if was_removed:
         remedy = "Deploy again. The nodes will reuse their existing volumes."
     if lost:  # the record that the deploy command reads may have been lost too
-        remedy = f"Restore the backup of {' and '.join(lost)}, then deploy."
+        remedy = f"Restore the backup of {join_names(lost)}, then deploy."
         command = RESTORE_COMMAND
     elif vanished:
-        remedy += f" If {' or '.join(vanished)} was in use, restore the backup first."
+        remedy += f" If {join_names(vanished, 'or')} was in use, restore the backup first."
         command = bevel_tui_command(network.name, "plan --diff ")
     elif has_stopped:  # the deployment may be refused, and the plan explains why
         command = bevel_tui_command(network.name, "plan --diff ")

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
+from bevel_tui.records.text.enumerations import join_names
 
 
 def check_open_organizations(network: Network) -> Iterator[PresetProblem]:
@@ -60,7 +61,7 @@ def check_rpc(network: Network) -> Iterator[PresetProblem]:
         return
     record = platform(network.platform.type)
     if not record.can_restrict_rpc:
-        titles = " and ".join(other.title for other in PLATFORMS.values() if other.can_restrict_rpc)
+        titles = join_names(other.title for other in PLATFORMS.values() if other.can_restrict_rpc)
         text = f"`rpc` applies only to {titles}; remove it, and restrict {record.title} with `source_ranges`"
         yield error("rpc-platform", path, text)
         return

@@ -11,6 +11,7 @@ from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import ExistingGateway
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 from bevel_tui.records.text import address_names
+from bevel_tui.records.text.enumerations import join_names
 
 #: Kubernetes' default range of node ports
 NODE_PORTS = range(30000, 32768)
@@ -42,7 +43,9 @@ def check_gateway_support(network: Network) -> Iterator[PresetProblem]:
     if gateway in ("none", *possible):
         return
     within = "" if record.nodes_by_address else ", or `none` within a single cluster"
-    reason = f"there are no {GATEWAYS[gateway].title} routes for {record.title}; use {' or '.join(possible)}{within}"
+    reason = (
+        f"there are no {GATEWAYS[gateway].title} routes for {record.title}; use {join_names(possible, 'or')}{within}"
+    )
     if gateway == "istio" and "gateway-api" in possible:
         reason = "use gateway-api, with an Istio-managed Gateway"
     yield error("gateway-platform", ("gateway", "type"), f"{gateway} does not work with {record.name}: {reason}")

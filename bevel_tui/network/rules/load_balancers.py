@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 
 from bevel_tui.network.model import Network
 from bevel_tui.records.preset_problem import PresetProblem, warning
+from bevel_tui.records.text.enumerations import join_names
 
 #: Annotations used by the cloud controllers of Alibaba, AWS, DigitalOcean, Hetzner, Linode, Naver, Oracle, OpenStack,
 #: Scaleway and Vultr. Their names are similar enough for the same patterns to cover all of them.
@@ -88,7 +89,7 @@ def check_annotations(network: Network) -> Iterator[PresetProblem]:
             yield warning(
                 "balancer-proxy-protocol",
                 path,
-                f"with {' and '.join(keys)}, the load balancer sends a PROXY protocol header, which the gateway does not "
+                f"with {join_names(keys)}, the load balancer sends a PROXY protocol header, which the gateway does not "
                 "accept, so every connection fails; remove these annotations",
             )
 
@@ -108,7 +109,7 @@ def describe_tls_termination(annotations: Mapping[str, str]) -> str | None:
     if not keys:
         return None
     return (
-        f"with {' and '.join(keys)}, the load balancer terminates the connections, but nodes need TCP passthrough, "
+        f"with {join_names(keys)}, the load balancer terminates the connections, but nodes need TCP passthrough, "
         "because they use their own certificates; remove these annotations"
     )
 

@@ -10,6 +10,7 @@ from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
+from bevel_tui.records.text.enumerations import join_names
 
 #: seconds between blocks on an idle GoQuorum chain with QBFT (quorum-genesis, emptyBlockPeriod)
 EMPTY_BLOCK_PERIOD = 60
@@ -64,7 +65,7 @@ def describe_cluster_loss(network: Network) -> Iterator[str]:
     critical = [f"{cluster} (it has {count})" for cluster, count in counts.items() if total - count < needed]
     fact = f"Blocks need {needed} of {total} validators, so the ledger"
     yield (
-        f"{fact} stops with the loss of cluster {' or '.join(critical)}"
+        f"{fact} stops with the loss of cluster {join_names(critical, 'or')}"
         if critical
         else f"{fact} survives the loss of any one cluster"
     )

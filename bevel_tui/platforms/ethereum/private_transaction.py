@@ -28,6 +28,7 @@ from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_or_stop
 
 #: enough gas for a call with a short payload
@@ -227,7 +228,7 @@ async def prove_between(
     if missing:
         return report(
             status="failed",
-            summary=f"{subject} was not read within {took:.0f} s by {' and '.join(missing)}",
+            summary=f"{subject} was not read within {took:.0f} s by {join_names(missing)}",
             code="ledger-lost-private",
             evidence=tuple(evidence),
             remedy="Check whether blocks are being created (ledger-grows), and read the transaction manager logs.",

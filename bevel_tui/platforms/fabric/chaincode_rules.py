@@ -11,6 +11,7 @@ from bevel_tui.platforms.fabric.definitions.policies import Policy, can_endorse,
 from bevel_tui.platforms.fabric.settings import REGISTRY, Chaincode
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import UNUSABLE, PresetProblem, YamlPath, error, warning
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 #: the remedy for a collection whose organizations leave the channel
@@ -78,7 +79,7 @@ def _check_members(
             yield error(
                 "chaincode-organization",
                 (*path, j),
-                f"{member} is not a participant in {' or '.join(channels)}{suggest_word(member, participants)}",
+                f"{member} is not a participant in {join_names(channels, 'or')}{suggest_word(member, participants)}",
             )
         listed.add(member)
 

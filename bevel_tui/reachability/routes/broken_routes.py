@@ -19,6 +19,7 @@ from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.gateways.routes import Backend, Route, advise_listener, covers_host, describe_refusal
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.text.enumerations import join_names
 
 _REDEPLOY = (
     "Deploy again to create a missing object. If it was modified, `bevel-tui diagnose` shows how to undo the change."
@@ -51,7 +52,7 @@ class RouteChecker:
         if any(self.edge.of(kind) is None for kind in kinds):
             return None
         wanted = f"uses port {endpoint.port}" if endpoint.protocol == "tcp" else f"matches the host {endpoint.host}"
-        return _make_failure("route-missing", f"no {' or '.join(kinds)} {wanted}", run)
+        return _make_failure("route-missing", f"no {join_names(kinds, 'or')} {wanted}", run)
 
     def _evaluate_routes(self, endpoint: Endpoint, routes: Sequence[Route], planned: Backend, run: str) -> CheckOutcome:
         served = [route for route in routes if self.edge.gateway == "ambassador" or route.gateway == self.edge.name]

@@ -11,6 +11,7 @@ from textual.content import Content
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.short_findings import get_short_cause
+from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen, subject_of
@@ -96,10 +97,7 @@ def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, res
         lines = [*wrap(canvas, status, f" {name_subject(finding)} no longer has this problem."), ()]
         problem = replace(problem, severity="info", remedy="", command="")
     lines += draw_problem(replace(problem, code=""), canvas)
-    causes = [
-        f"{name_subject(cause)} in {cause.namespace or cause.cluster}: {get_short_cause(cause)}"
-        for cause in diagnosis.chain(finding)[1:]
-    ]
+    causes = [f"{_locate(cause)}: {get_short_cause(cause)}" for cause in diagnosis.chain(finding)[1:]]
     groups = group_by_cause(list(list_consequences(diagnosis, finding)))
     consequences = [f"{name_cause(group[0])}: {describe_locations(group)}" for group in groups]
     lines += _draw_list("Caused by", causes, canvas) + _draw_list("Consequences", consequences, canvas)
@@ -112,3 +110,7 @@ def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, res
 def _draw_list(title: str, items: list[str], canvas: Canvas) -> list[Line]:
     lines = [line for item in items for line in wrap(canvas, "  - ", item, hang=4)]
     return [(), ((title, "bold"),), *lines] if lines else []
+
+
+def _locate(finding: Finding) -> str:
+    return name_connection(finding.name) or f"{name_subject(finding)} in {finding.namespace or finding.cluster}"

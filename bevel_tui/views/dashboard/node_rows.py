@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import ContainerSpec, Pod
 from bevel_tui.records.snapshot import PlannedEndpoint, Snapshot, SnapshotStep
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.drawing import AFFECTED, DrawnNode
 from bevel_tui.views.fault_marks import locate_faults
 from bevel_tui.views.network_drawings import list_running_nodes
@@ -166,7 +167,7 @@ def _evaluate_ready_node(state: NodeState, health: Health) -> Condition:
             return Condition(_evaluate_link(broken), _LINK_LABELS.get(broken.link, "unreachable"), broken.reason)
     others = sorted({end for cut in health.cuts if state.cluster in cut for end in cut} - {state.cluster})
     if others:
-        return Condition("warning", "isolated", f"its cluster has no connection to {' and '.join(others)}")
+        return Condition("warning", "isolated", f"its cluster has no connection to {join_names(others)}")
     if any(figures.has_leader is False for figures in state.figures):
         return Condition("warning", "no leader")
     return Condition("ok", "healthy") if state.is_working else Condition("ok", "running", "not checked yet")

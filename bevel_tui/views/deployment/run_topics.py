@@ -6,15 +6,13 @@ namespaces and copying certificates, take the topic of the step that they prepar
 
 from __future__ import annotations
 
-import re
 from collections import deque
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from bevel_tui.platforms.common.step_ids import RELEASE_PURPOSES, describe_material
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.drawing import name_role
-from bevel_tui.views.run_parts import StepView
+from bevel_tui.views.run_parts import StepView, describe_purpose
 from bevel_tui.views.state import RunView
 
 CLUSTER = "Cluster"
@@ -109,19 +107,9 @@ def describe_work(view: RunView) -> str:
 
 
 def name_step(step: StepView) -> str:
-    """Return a step's display name, which is the release name or a short description of what the step does."""
-    if step.kind == "handoff":
-        material, _, route = step.id.removeprefix("handoff/").partition("/")
-        target = route.rpartition("->")[2].partition("/")[0]
-        words = describe_material(material)
-        return f"send {words} to {target}" if "->" in route else f"share {words}"
-    if step.kind == "check":
-        return "checks from a pod" if step.id == f"{step.cluster}/matrix" else "checks from this machine"
-    if step.kind == "keys":
-        return step.id.rpartition("/")[2]
-    label = re.sub(r"-[0-9a-f]{8}$", "", step.label)  # the digest that distinguishes releases means nothing to users
-    label = RELEASE_PURPOSES.get(label, label)
-    return {"address": "gateway address", "dns": "DNS records", "cluster": "cluster"}.get(step.kind, label)
+    """Return a step's display name, which is numbered if an earlier step in the same place has the same purpose."""
+    purpose = describe_purpose(step)
+    return f"{purpose} ({step.ordinal})" if step.ordinal > 1 else purpose
 
 
 def qualify_step_name(step: StepView) -> str:

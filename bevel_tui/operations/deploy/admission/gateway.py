@@ -25,6 +25,7 @@ from bevel_tui.records.gateways.routes import HAPROXY_PREFIX, Route, read_routes
 from bevel_tui.records.objects import NAMESPACE_LABEL, JsonView, KubeObject, KubeService, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl, quoted
 
 _CODE = "GW-REFUSED"
@@ -60,7 +61,7 @@ def check_shared_gateway(
                 "Ask the cluster's administrator to install these Gateway API CRDs. Older versions ship TLSRoute and "
                 "TCPRoute only in the experimental channel. Or set gateway.type to haproxy."
             )
-            return [Problem(f"the cluster does not serve {' and '.join(missing)}", remedy, code=_CODE)]
+            return [Problem(f"the cluster does not serve {join_names(missing)}", remedy, code=_CODE)]
         gateway = running.get(cluster.name, ObjectRef(GATEWAY_API, "Gateway", existing.name, existing.namespace))
         if gateway is not None:
             return _SharedGateway(running, cluster, KubeObject(gateway), needs, namespaces).list_problems()

@@ -23,6 +23,7 @@ from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.records.objects import JsonView, KubeObject, Pod, PodSpec, Workload
 from bevel_tui.records.pods import RESOURCE_FIELDS, PodSettings
 from bevel_tui.records.problem import Problem
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.quantities import number, quantity
 
 _ARCHITECTURE = "kubernetes.io/arch"
@@ -256,7 +257,7 @@ def _check_architecture(nodes: Sequence[KubeObject], workloads: Sequence[Workloa
     amd64_only = sorted(image for image in images if any(part in image for part in _AMD64_IMAGES))
     others = sorted(architectures - {"amd64"})
     if amd64_only and others:
-        cause = f"the cluster has {' and '.join(others)} nodes, which need emulation to run {', '.join(amd64_only)}"
+        cause = f"the cluster has {join_names(others)} nodes, which need emulation to run {', '.join(amd64_only)}"
         remedy = "Add amd64 nodes, or replace these images in `pods.images`."
         if "amd64" in architectures:
             remedy = f"Set `pods.node_selector: {{{_ARCHITECTURE}: amd64}}` in the preset."

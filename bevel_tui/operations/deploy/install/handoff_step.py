@@ -22,6 +22,7 @@ from bevel_tui.records.events import HandoffMoved
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ReleaseStep
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl
 
 #: The maximum number of log lines to search for a handoff value.
@@ -107,7 +108,7 @@ async def _wait_for_bundle(
     ctx: RunContext, step: HandoffStep, private: tuple[str, ...]
 ) -> tuple[Material, str] | Result:
     """Wait for the sender's bundle and return its material, or the step's result if the run is stopped first."""
-    sender = " or ".join(senders(ctx.network, step))
+    sender = join_names(senders(ctx.network, step), "or")
     if not await wait_for_content(ctx, step, lambda received: received.source(step) is not None):
         return Result("cancelled", f"stopped while waiting for the bundle from {sender}")
     received = ctx.tools.inbox.received

@@ -12,6 +12,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.ownership import run_needs, senders
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import HandoffStep, Step
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
 
@@ -26,7 +27,9 @@ async def perform(ctx: RunContext, step: Step) -> Result:
         return Result("unchanged")
     if await wait_for_content(ctx, step, lambda received: step.id in received.done):
         return Result("ok")
-    return Result("cancelled", f"stopped while waiting for the bundle from {' or '.join(senders(ctx.network, step))}")
+    return Result(
+        "cancelled", f"stopped while waiting for the bundle from {join_names(senders(ctx.network, step), 'or')}"
+    )
 
 
 #: Re-read the imported bundles after this many seconds, even if no watch has reported a change.
@@ -70,7 +73,7 @@ def _describe_wait(ctx: RunContext, step: Step) -> tuple[str, ...]:
         content = f"with {step.source.kind} {step.source.name}"
     else:
         content = f"confirming {step.id}"
-    sentences = [f"a bundle from {' or '.join(names)} ({content}): bevel-tui handoff import FILE"]
+    sentences = [f"a bundle from {join_names(names, 'or')} ({content}): bevel-tui handoff import FILE"]
     if isinstance(step, HandoffStep) and step.accepts_any_bundle:
         sentences[0] += " (its bundle for another signer also works)"
     needed_steps = map(ctx.progress.steps.get, run_needs(ctx.plan.steps)[step.id])

@@ -33,6 +33,7 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.text.enumerations import join_names
 
 ADMINISTRATOR = "admin"
 PEER_PORT = 7051
@@ -203,7 +204,7 @@ async def _read_secret(access: ContractAccess, cluster: str, ref: ObjectRef, *ke
         raise BevelError(Code.CLUSTER_UNREACHABLE, f"Cannot read from cluster {cluster}.")
     data = KubeObject(await access.get_object(cluster, ref)).data
     if not all(data.get(key) for key in keys):
-        message = f"Cluster {cluster} has no Secret {ref.namespace}/{ref.name} with {' and '.join(keys)}."
+        message = f"Cluster {cluster} has no Secret {ref.namespace}/{ref.name} with {join_names(keys)}."
         raise BevelError(Code.USAGE, message, remedy="Deploy the preset first: bevel-tui deploy --preset FILE")
     return [base64.b64decode(data[key]) for key in keys]
 

@@ -30,6 +30,7 @@ from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.restricted_job import JobVolume, read_reports
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl, read_script
 
 ROLE = "fabric-transaction"
@@ -208,7 +209,7 @@ def _evaluate_reads(
             evidence=tuple(evidence),
         )
     other_clusters = [member.cluster for member in members if member.cluster != sender.cluster] or [sender.cluster]
-    endorsed = " and ".join(member.name for member in members)
+    endorsed = join_names(member.name for member in members)
     summary = (
         f"a transaction sent in {sender.cluster} and endorsed by {endorsed} was read in {', '.join(dict.fromkeys(other_clusters))} "
         f"after {float(ended) - float(started):.1f} s (block {blocks[members[-1].name]})"
