@@ -105,6 +105,7 @@ class StepView:
     history: deque[tuple[float, str]] = field(default_factory=lambda: deque(maxlen=KEPT))
     #: the position among the steps that have the same place and purpose
     ordinal: int = 1
+    is_rollback: bool = False
 
     @property
     def label(self) -> str:
@@ -200,6 +201,10 @@ class StepView:
 
 def describe_purpose(step: StepView) -> str:
     """Return the release name or a short description of what the step does."""
+    return f"undo {_describe_work(step)}" if step.is_rollback else _describe_work(step)
+
+
+def _describe_work(step: StepView) -> str:
     if step.kind == "handoff":
         material, _, route = step.id.removeprefix("handoff/").partition("/")
         target = route.rpartition("->")[2].partition("/")[0]

@@ -318,7 +318,7 @@ class RunView:
     def _add_planned_steps(self, steps: Iterable[events.PlannedStep]) -> None:
         for planned in steps:
             if planned.id not in self.steps:
-                self._add_step(StepView(**dict(planned)))
+                self._add_step(StepView(**dict(planned), is_rollback=self.rolling_back))
 
     def _ensure_cluster(self, name: str) -> ClusterProgress:
         if name not in self.clusters:

@@ -64,7 +64,7 @@ async def test_what_destroy_keeps_is_protected_like_a_running_network(operator: 
 async def test_records_stay_until_the_last_organization_leaves(operator: Operator) -> None:
     records = list_names(operator, "east", "ConfigMap", "bevel-tui")
     output = await succeed(operator, f"{DESTROY} --as beta --purge-data")
-    assert "organization alpha" in output and "Your part of network trade is removed" in output
+    assert "organization alpha" in output and "Your part of network trade was removed" in output
     assert list_names(operator, "east", "ConfigMap", "bevel-tui") == records
     await succeed(operator, f"{DESTROY} --as alpha --purge-data")
     assert not list_names(operator, "east", "ConfigMap", "bevel-tui")

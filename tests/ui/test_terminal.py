@@ -162,7 +162,7 @@ async def test_a_command_continues_only_after_a_yes(tmp_path: Path) -> None:
         arguments = ("destroy", "--preset", "besu-one-cluster", "--kubeconfig", str(clusters.kubeconfig))
         for answer, exit_code in (("\r", 130), ("\x03", 130), ("y\r", 0)):
             with pseudo(tmp_path, *arguments, TERM="xterm") as person:
-                person.wait("Remove network", "(y/N)")
+                person.wait("Stop network", "(y/N)")
                 person.text(answer)
                 assert person.ended() == exit_code, answer
     finally:

@@ -4,13 +4,17 @@ import asyncio
 
 import pytest
 
+from bevel_tui import api
 from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.records import events as ev
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import RollbackStarted, RunStarted
 from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.deployment.run_progress import count_steps, draw_progress
+from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.state import RunView
 from bevel_tui.views.text_width import Canvas
 from tests.stories import IMAGE
@@ -34,7 +38,7 @@ def end(step, outcome, kind="release"):
 
 def test_each_step_is_counted_once():
     view = RunView.of([start(), end("bank", "ok"), end("carrier", "failed"), end("store", "skipped")])
-    assert "".join(text for text, _ in count_steps(view.steps.values())) == "1 done, 1 failed, 1 blocked"
+    assert "".join(text for text, _ in count_steps(view.steps.values())) == "1 done, 1 failed, 1 skipped"
 
 
 def test_one_missing_image_is_one_problem_with_three_places():
@@ -95,3 +99,13 @@ def test_the_bar_shows_progress_without_colour():
     view = RunView.of([start(), end("bank", "ok")])
     bar = "".join(text for text, _ in draw_progress(view, 2.0, Canvas(81))[1])
     assert "█" * 5 + "░" * 10 in bar
+
+
+@pytest.mark.parametrize("preset", ["besu-two-clusters", "fabric-two-clusters"])
+def test_steps_in_one_cluster_have_different_names(preset):
+    steps = tuple(map(to_planned_step, api.plan(api.load(preset)).steps))
+    started = RunStarted(network="n", plan="p", platform="", clusters=(), steps=steps)
+    undone = tuple(step.model_copy(update={"id": f"rollback:{step.id}"}) for step in steps if step.release)
+    view = RunView.of([started, RollbackStarted(steps=undone)])
+    names = [(step.cluster, qualify_step_name(step)) for step in view.steps.values()]
+    assert len(set(names)) == len(names)

@@ -97,14 +97,14 @@ def _describe_outcome(view: RunView, finished: RunFinished, done: str) -> str:
 
 def name_state(step: StepView) -> str:
     """Return the word that screens use for a step's state."""
-    return {"ok": "done", "planned": "queued", "skipped": "blocked"}.get(step.state, word(step.state))
+    return word(step.state)
 
 
 def count_steps(steps: Iterable[StepView], *, has_ended: bool = False) -> list[Span]:
-    """Summarize the steps by state, such as ``27 done, 3 failed, 12 blocked``. Each step is counted once."""
-    counts = dict.fromkeys(("done", "running", "failed", "blocked", "queued", "not finished"), 0)
+    """Summarize the steps by state, such as ``27 done, 3 failed, 12 skipped``. Each step is counted once."""
+    counts = dict.fromkeys(("done", "running", "failed", "skipped", "pending", "not finished"), 0)
     for step in steps:
-        unfinished = "not finished" if has_ended else name_state(step)
+        unfinished = "not finished" if has_ended else word(step.state)
         name = "done" if step.state in DONE else "failed" if step.state in BAD else unfinished
         counts[name if name in counts else "not finished"] += 1
     styles = {"done": "", "running": style("running"), "failed": style("failed")}

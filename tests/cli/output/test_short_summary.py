@@ -87,3 +87,14 @@ def test_notes_are_omitted_before_other_warnings():
     note = Notice(time=1.0, text="a Secret can be recreated", code="data-deleted", is_effect=True)
     text = summarize(2, 9, note, *warnings)
     assert ("warning 3" in text, "effect 0" in text, note.text in text) == (True, False, False)
+
+
+def test_warnings_follow_the_result_worst_first_and_in_the_past_tense():
+    notices = [
+        Notice(level="warning", text="the cluster has one node"),
+        Notice(level="warning", text="the ledger pauses", result="the ledger paused", is_effect=True),
+        Notice(text="peer1 is removed", result="peer1 was removed", code="nodes-remove", is_effect=True),
+    ]
+    lines = summarize(2, 0, *notices).splitlines()
+    assert lines[1:3] == ["Warnings   peer1 was removed", "           the ledger paused"]
+    assert "           the cluster has one node" in lines[3:]
