@@ -12,6 +12,7 @@ from typing import Literal
 
 from bevel_tui.platforms.common.versions.data_versions import ImageChange, compare_images
 from bevel_tui.records.effects import Effect, make_effect
+from bevel_tui.records.text.enumerations import join_names
 
 #: the ``--allow-destructive`` value that lets an older version open newer data
 VERSION = "version"
@@ -175,4 +176,4 @@ def _format_nodes(nodes: Iterable[NodeChange]) -> str:
     noun = _ROLE_NAMES.get(role, role.replace("-", " "))
     owners = sorted({node.organization for node in group})
     plural = f"{noun[:-1]}ies" if noun.endswith("y") else f"{noun}s"
-    return f"{len(group)} {plural} of {', '.join(owners) if len(owners) <= 3 else f'{len(owners)} organizations'}"
+    return f"{len(group)} {plural} of {join_names(owners) if len(owners) <= 3 else f'{len(owners)} organizations'}"

@@ -17,7 +17,7 @@ def test_a_problem_is_cause_affects_fix_and_command():
     problem = Problem("No image.", "Push it.", places=("peer0",), consequences=("2 pods",), command="crane copy a b")
     lines = [join(line).split() for line in draw_problem(problem, Canvas(80))]
     assert [words[0] for words in lines] == ["✗", "Affects", "Fix", "Run"]
-    assert {"peer0;", "pods"} <= set(lines[1])
+    assert {"peer0,", "pods"} <= set(lines[1])
 
 
 def test_the_host_table_has_no_unused_column():

@@ -160,7 +160,7 @@ class LineRenderer(Renderer):
 
     def _print_waits(self, now: float) -> None:
         for step in self.view.list_steps("running"):
-            if self._omits_routine and step.applied is None and step.elapsed(now) < WAITING_LINE_INTERVAL:
+            if self._omits_routine and step.elapsed(now) < WAITING_LINE_INTERVAL:
                 continue
             last_printed, last_reasons = self._printed_waits.get(step.id, (float("-inf"), ()))
             if step.waiting_for not in ((), last_reasons) and now - last_printed >= WAITING_LINE_INTERVAL:

@@ -113,7 +113,7 @@ def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -
     for problem in list_run_problems(view):
         printer.line("")
         printer.problem(problem)
-    if view.steps and finished.outcome not in ("ok", "unreachable"):
+    if view.steps and finished.outcome not in ("ok", "unreachable") and not refused(finished):
         printer.start_section(("Steps", "bold"), "   ", *count_steps(view.steps.values(), has_ended=True))
     _print_missing_records(printer, view)
     if any(check.status == "failed" for check in view.checks):

@@ -263,4 +263,4 @@ def test_warnings_of_one_kind_are_printed_once():
     assert len(said(events).splitlines()) == 1
     out = io.StringIO()
     write(TextStream(out), RunView.of([*events, RunFinished(outcome="ok", exit_code=0, duration=9)]))
-    assert out.getvalue().count("subject peer") == 1 and "peer5, and 4 more" in out.getvalue()
+    assert out.getvalue().count("subject peer") == 1 and "peer5 and 4 more" in out.getvalue()
