@@ -243,7 +243,7 @@ def is_announced(change: Change, shown: str) -> bool:
 
 
 def names_object(line: str, place: Place) -> bool:
-    """Whether a line has an object's name, a part of it (``beta/peer0``), its role (``2 peers of alpha, beta``), its
+    """Whether a line has an object's name, a part of it (``beta/peer0``), its role (``2 peers of alpha and beta``), its
     cluster's gateway, or a shortened list of objects of its kind."""
     organization, words = place.namespace.rpartition("-")[0], place.name.split("-")
     parts = {"-".join(words[start:end]) for start in range(len(words)) for end in range(start + 1, len(words) + 1)}
@@ -253,7 +253,7 @@ def names_object(line: str, place: Place) -> bool:
     patterns = [
         rf"(?<![\w-]){re.escape(place.name)}(?![\w-])",
         rf"(?<![\w/-])(({owners})/)*({nodes})(?![\w-])(?! of (?!{organization}))",
-        rf"\d+ ({roles}) of (\w+, )*{organization}\b",
+        rf"\d+ ({roles}) of (\w+, |\w+ and )*{organization}\b",
         rf"{place.kind} .* and \d+ more",
     ]
     if place.namespace in _GATEWAY_NAMESPACES:

@@ -64,7 +64,7 @@ def test_each_harm_is_noticed(place, part, fields, harm):
     ("shown", "is_enough"),
     [
         ("alpha/validator-1 restarts", True),
-        ("4 validators of alpha, beta restart one at a time", True),
+        ("4 validators of alpha and beta restart one at a time", True),
         ("beta/validator-1 restarts", False),
         ("alpha/validator-10 restarts", False),
         ("alpha/validator-1 is ready\nthe gateway restarts", False),
