@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.rules.manual_changes import summarize_changes
+from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import Snapshot
@@ -14,7 +15,7 @@ from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.finding_normalization import normalize_sentence
 from bevel_tui.views.finding_subject import is_lost_organization, name_cause
 from bevel_tui.views.problems import from_finding, merge_equal
-from bevel_tui.views.state_labels import clean, few, plural
+from bevel_tui.views.state_labels import clean, plural
 
 #: the kinds of objects to count in a summary of consequences; the others are only intermediate links
 _COUNTED = {"Pod": "pod", "Host": "hostname"}
@@ -116,11 +117,13 @@ def summarize_cause(group: Sequence[Finding]) -> str:
 def describe_locations(group: Sequence[Finding]) -> str:
     """Return the location of a group of findings, short enough for a list row."""
     first = group[0]
-    clusters = few(list(dict.fromkeys(each.cluster for each in group)))
+    clusters = join_names(dict.fromkeys(each.cluster for each in group), most=3)
     if _is_about_nodes(group):
         return clean(f"{_name_nodes(group)} in {clusters}")
     if len(group) > 1:
         return clean(f"{plural(len(group), 'place')} in {clusters}")
+    if connection := name_connection(first.name):
+        return clean(connection)
     if first.kind == "Ledger":
         return clean(first.name)
     name = first.namespace if is_lost_organization(first) else first.name

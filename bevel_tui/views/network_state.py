@@ -82,7 +82,7 @@ _APPEARANCES: dict[StateName, _Appearance] = {
     "degraded": _Appearance("Degraded", "warning", "yellow", SHOW_CAUSE),
     "down": _Appearance("Down", "failed", "bold red", SHOW_CAUSE),
     "stopped": _Appearance("Stopped", "stopped", "", RESUME),
-    "removed": _Appearance("Removed", "stopped", "", DEPLOY),
+    "removed": _Appearance("Not deployed", "absent", "", DEPLOY),
     "absent": _Appearance("Not deployed", "absent", "", DEPLOY),
     "unknown": _Appearance("Unknown", "unknown", "yellow", SHOW_CAUSE),
 }

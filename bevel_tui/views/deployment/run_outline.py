@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
-from bevel_tui.views.deployment.run_progress import count_steps, name_state
+from bevel_tui.views.deployment.run_progress import count_steps
 from bevel_tui.views.deployment.run_topics import assign_topics, name_step, qualify_step_name
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, ResourceView, StepView
@@ -170,7 +170,7 @@ def _describe_activity(view: RunView, step: StepView) -> tuple[str, str]:
     if step.state == "running":
         return "running", _describe_wait(view, step)
     if step.state in BAD:
-        return step.state, name_state(step)
+        return step.state, word(step.state)
     earlier = view.list_needs(step)
     if view.command == "destroy":  # a removal runs in reverse order
         earlier = [other for other in view.steps.values() if step.id in other.needs]
@@ -229,7 +229,7 @@ def _combine_states(steps: list[StepView]) -> str:
 
 
 def _draw_step(step: StepView, indent: int, now: float, canvas: Canvas) -> list[Span]:
-    state, label = ("warning", word("warning")) if step.has_findings else (step.state, name_state(step))
+    state, label = ("warning", word("warning")) if step.has_findings else (step.state, word(step.state))
     width = _measure_name(indent, canvas)
     spans = [canvas.sign(state), (f"{canvas.column(name_step(step), width)}  ", ""), (f"{label:<9}", style(state))]
     if step.state in ("planned", "skipped"):

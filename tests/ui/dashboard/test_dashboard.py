@@ -416,7 +416,7 @@ async def test_the_badge_and_the_menu_follow_the_state() -> None:
         played.queue.put_nowait(emptied("east", "west"))
         await drawn(pilot, source, 3)
         shown = picture(pilot.app)
-        assert "REMOVED" in shown and "validator" not in shown and "Manage" not in shown
+        assert "NOT DEPLOYED" in shown and "validator" not in shown and "Manage" not in shown
 
 
 @pytest.mark.parametrize(
