@@ -5,6 +5,7 @@
 #   all_peers     the file with the node's static peers
 #   live_peers    the mounted ConfigMap, which no longer lists a peer that has left
 #   admin_ports   the local ports that may serve the admin API
+#   proxy_folder  the folder that the node shares with its JSON-RPC proxy, if it has one
 # shellcheck disable=SC2154
 
 has_hostname() { echo "$1" | grep -q '@[0-9.-]*[A-Za-z][A-Za-z0-9.-]*:'; }
@@ -15,8 +16,10 @@ is_resolvable() { timeout 15 getent ahosts "$(print_host "$1")" >/dev/null; }
 is_usable() { ! has_hostname "$1" || is_resolvable "$1"; }
 
 # A gateway accepts the connection even if its node is down, but then closes it. A node waits for the handshake.
+# Only the proxy guarantees an admin API, so a node without one dials such a peer itself.
 is_refusing() {
-  has_hostname "$1" || return
+  [ -d "$proxy_folder" ] && has_hostname "$1" || return
+  case $1 in *"@$(uname -n)."*) return 1 ;; esac # this node
   peer_address=$(timeout 15 getent ahosts "$(print_host "$1")")
   [ -n "$peer_address" ] || return
   peer_port=${1##*:}

@@ -41,7 +41,7 @@ class AdminApi(BaseHTTPRequestHandler):
         self.wfile.write(json.dumps({"result": is_change}).encode())
 
 
-def start_node(folder, hosts, *, loses_dns=False, port=30303):
+def start_node(folder, hosts, *, loses_dns=False, port=30303, has_proxy=True):
     """Return the peers that Besu starts with, and those that it ends up with."""
     for name, script in PROGRAMS.items():
         (folder / name).write_text(f"#!/bin/sh\n{script}\n")
@@ -49,8 +49,13 @@ def start_node(folder, hosts, *, loses_dns=False, port=30303):
     for name in ("all", "live"):
         (folder / name).write_text(json.dumps([make_enode(host, port) for host in hosts], indent=1))
 
+    if has_proxy:
+        (folder / "ipc").mkdir()
+
     def run(command):
-        script = read_script(besu.__file__, "late_peers.sh") + f"all_peers=all live_peers=live; {command}"
+        script = (
+            read_script(besu.__file__, "late_peers.sh") + f"all_peers=all live_peers=live proxy_folder=ipc; {command}"
+        )
         environment = {"PATH": f"{folder}:{os.environ['PATH']}"}
         subprocess.run(["sh", "-c", script], cwd=folder, env=environment, timeout=120, check=True)
 
@@ -91,3 +96,11 @@ def test_a_peer_that_refuses_connections_is_held_back_but_not_forever(tmp_path):
         closed.bind(("127.0.0.1", 0))
         port = closed.getsockname()[1]
         assert start_node(tmp_path, ["local"], port=port) == (set(), {make_enode("local", port)})
+
+
+def test_a_node_that_may_have_no_admin_api_starts_with_a_refusing_peer(tmp_path):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        port = closed.getsockname()[1]
+        started, _ = start_node(tmp_path, ["local"], port=port, has_proxy=False)
+    assert started == {make_enode("local", port)}

@@ -64,6 +64,7 @@ _START_LATE_PEERS = f"""\
 live_peers=/config/static/static-nodes.json
 all_peers=${{{PEERS_VARIABLE}:-$live_peers}}
 admin_ports="{rpc_interfaces.ADMINISTRATION_PORT} {{{{ .Values.node.besu.rpc.port }}}}"
+proxy_folder={rpc_interfaces.IPC_FOLDER}
 if hash bash getent paste seq stat timeout && print_available_peers >/tmp/available-peers.json; then
   export {PEERS_VARIABLE}=/tmp/available-peers.json
   add_late_peers /tmp/available-peers.json &
