@@ -15,7 +15,7 @@ from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.shared_connections import get_shared_connections
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import REMEDY, BevelError, Code
 from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
@@ -117,7 +117,13 @@ def _combine_errors(failures: Mapping[str, BevelError]) -> BevelError:
     first, *other_errors = failures.values()
     # an unreadable kubeconfig causes the same error for every cluster
     more = dict.fromkeys(error.message for error in other_errors if error.message != first.message)
-    return BevelError(first.code, first.message, remedy=first.remedy, details=(*more, *first.details))
+    alike = [error for error in failures.values() if error.message == first.message]
+    details = dict.fromkeys(detail for error in alike for detail in error.details)
+    remedy = first.remedy
+    if remedy == REMEDY[Code.CONTEXT_UNKNOWN]:
+        flags = " ".join(f"--context {name}=CONTEXT" for name, error in failures.items() if error.code == first.code)
+        remedy += f" To choose a context, set the cluster's `context` in the preset, or add `{flags}`."
+    return BevelError(first.code, first.message, remedy=remedy, details=(*more, *details))
 
 
 def _advise_on_lost_clusters(network: Network, gone: Sequence[str]) -> str:

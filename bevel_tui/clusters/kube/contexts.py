@@ -24,6 +24,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.bounded_parsers import TooComplexError, check_yaml
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.text_files import NotTextError, read_text
 
 #: an entry's section (``clusters``, ``users`` or ``contexts``) and name
@@ -147,10 +148,16 @@ class Kubeconfig:
         for context in self.contexts:
             if context.name == name:
                 return context
+        if not self.files:
+            details = (f"there is no context {name!r}",)
+            remedy = advise_missing_kubeconfig()
+            raise BevelError(
+                Code.CONTEXT_UNKNOWN, _describe_missing_files(self.explicit), details=details, remedy=remedy
+            )
         names = sorted(context.name for context in self.contexts)
         close = difflib.get_close_matches(name, names, n=1, cutoff=0.7)
         hint = f"; did you mean {close[0]!r}?" if close else "."
-        file_names = ", ".join(str(f) for f in self.files) or "no kubeconfig file was found"
+        file_names = ", ".join(str(f) for f in self.files)
         raise BevelError(
             Code.CONTEXT_UNKNOWN,
             f"There is no context {name!r} in the kubeconfig{hint}",
@@ -235,8 +242,14 @@ def read(explicit: str | None = None) -> Kubeconfig:
     return Kubeconfig(tuple(files), current, contexts, sources, entries, tuple(hidden), explicit)
 
 
+def _describe_missing_files(explicit: str | None) -> str:
+    return f"No kubeconfig was found at {join_names(kubeconfig_paths(explicit), 'or')}."
+
+
 def explain_missing_contexts(explicit: str | None = None) -> BevelError:
     """Return the error for a kubeconfig with no contexts. Its details show which files do not exist."""
+    if not any(path.exists() for path in kubeconfig_paths(explicit)):
+        return BevelError(Code.USAGE, _describe_missing_files(explicit), remedy=advise_missing_kubeconfig())
     details = tuple(
         f"{path}: {'no contexts' if path.exists() else 'the file does not exist'}"
         for path in kubeconfig_paths(explicit)

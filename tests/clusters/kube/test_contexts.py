@@ -117,7 +117,7 @@ def test_missing_kubeconfig_is_the_reason_for_an_unknown_context(monkeypatch: py
     monkeypatch.setenv("KUBECONFIG", "/does/not/exist")
     with pytest.raises(BevelError) as caught:
         contexts.read(None).context("east")
-    assert "known contexts: none" in caught.value.details
+    assert caught.value.message.startswith("No kubeconfig was found at ")
     assert "--kubeconfig" in str(caught.value.remedy) and "--sandbox" in str(caught.value.remedy)
 
 
