@@ -156,15 +156,23 @@ def _confirm_blocks(nodes: Sequence[LedgerMetrics], cluster: str) -> list[CheckR
 
 def describe_channels(results: Iterable[CheckResult]) -> Iterator[str]:
     """Describe each channel's state for the "Ledger" status line. Yield nothing if no peer reports a channel."""
+    results = tuple(results)
     channels = [channel for channel in _evaluate_channels(results) if channel.peers]
+    has_sent = _has_sent_transaction(results)
     if channels:
-        yield "; ".join(f"channel {_describe_channel(channel)}" for channel in channels)
+        yield "; ".join(f"channel {_describe_channel(channel, has_sent=has_sent)}" for channel in channels)
 
 
-def _describe_channel(channel: ChannelHealth) -> str:
+def _has_sent_transaction(results: Iterable[CheckResult]) -> bool:
+    return any((result.id, result.status) == (TRANSACTION, "ok") for result in results)
+
+
+def _describe_channel(channel: ChannelHealth, *, has_sent: bool = False) -> str:
     text = f"{channel.name}: no blocks"
     heights = sorted(peer.height or 0 for peer in channel.peers)
-    if heights:
+    if heights and has_sent:  # the heights may have been read before the transaction
+        text = f"{channel.name}: {_count_peers(len(heights))}"
+    elif heights:
         span = f"block {heights[0]}" if heights[0] == heights[-1] else f"blocks {heights[0]} to {heights[-1]}"
         text = f"{channel.name}: {_count_peers(len(heights))} at {span}"
     active, size = channel.count_voters()
@@ -183,7 +191,7 @@ def describe_blocks(results: Sequence[CheckResult]) -> Iterator[str]:
     readings = _list_readings(results)
     heights = [max(reading.hashes) for reading in readings if reading.hashes]
     chains = [reading.genesis for reading in readings if reading.genesis]
-    has_sent = (TRANSACTION, "ok") in {(result.id, result.status) for result in results}
+    has_sent = _has_sent_transaction(results)
     if len(chains) > max(len(heights), 1) and len(set(chains)) == 1:
         yield f"all {len(chains)} nodes have the same genesis block"
     elif len(heights) > 1:

@@ -10,7 +10,7 @@ import pytest
 from bevel_tui.platforms.fabric.health.node_figures import read_page
 from bevel_tui.platforms.fabric.health.probes import fabric_operations
 from bevel_tui.reachability.channel_health import evaluate_channels
-from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
+from bevel_tui.reachability.ledger_comparison import TRANSACTION, compare_nodes, describe_channels, is_synchronized
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
@@ -70,6 +70,8 @@ def test_the_ledger_line_counts_only_peers_that_report() -> None:
     silent = [result(f"peer{i}") for i in range(3)]  # without metrics
     answers = [peer("a", 10, 14), peer("b", 12, 16), *silent, *orderers("1/1/1")]
     assert list(describe_channels(answers)) == ["channel c: 2 peers at blocks 13 to 15, 1 of 1 orderers active"]
+    sent = result("transaction").model_copy(update={"id": TRANSACTION})
+    assert list(describe_channels([*answers, sent])) == ["channel c: 2 peers, 1 of 1 orderers active"]
 
 
 def test_a_peer_that_gets_no_blocks_is_behind() -> None:
