@@ -26,6 +26,8 @@ _START = re.compile(
         | (?:kubectl|helm)\ (?:{_TOOL_VERBS})\b
         | (?:{_PROGRAMS})\ -
         | (?:^|(?<=[:;\ ]\ )|(?<=[Rr]un\ )|(?<=\())(?:{_PROGRAMS}|\.)\ \S
+        | (?<=[Rr]un:\ )[^`]
+        | (?<=:\ )[a-z][\w-]*\ (?:[^\s,]*[^\s,.:;]\ ){{0,2}}(?:&&|-[a-z])
         | kind\ (?:create|delete|get|load)\b
         | export\ \w+=
     )""",

@@ -37,6 +37,7 @@ def test_a_sentence_about_the_program_is_prose():
         "kubectl -n a scale sts b --replicas 1; kubectl -n a scale sts c --replicas 1",
         "KUBECONFIG=east.yaml helm history peer0 -n carrier-net",
         "cd ../.. && npm install && node client.js",
+        "cp key key-copy && ssh-keygen -p -f key-copy",
         "sudo sysctl fs.inotify.max_user_instances=512",
         "(bevel-tui restore FILE --key KEY-FILE)",
         "`some-tool --with options`",
