@@ -132,7 +132,7 @@ def list_pauses(network: Network, restarting: Collection[str]) -> list[Effect]:
         needed_nodes = [node for node in nodes if not _can_spare(service, node)]
         if needed_nodes:
             sentence = describe_pause([service], needed_nodes)
-            result = f"{service.name} paused while {join_names(needed_nodes)} restarted"
+            result = f"{service.name} may have paused while {join_names(needed_nodes)} restarted"
             effects.append(
                 make_effect(
                     PAUSES, service.name, sentence, "note" if service.kind == "access" else "warning", result=result

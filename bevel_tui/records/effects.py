@@ -165,6 +165,8 @@ class Effect:
     def describe_result(self) -> str | None:
         """Describe the effect as it reads after a successful run, or return None if the wording is the same."""
         result = "the ledger was replaced with a new one" if self.kind == "found" else self.result
+        if self.is_guarded and not result:
+            return f"you allowed the change despite this warning: {self}"
         return str(replace(self, reason=result)) if result else None
 
     def __str__(self) -> str:

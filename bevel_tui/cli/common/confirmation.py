@@ -31,13 +31,13 @@ def confirm(question: str, *, yes: bool, details: tuple[str, ...] = (), remedy: 
     if not can_prompt():
         raise BevelError(
             Code.CONFIRMATION,
-            "This command changes clusters, but it cannot prompt for confirmation without a terminal.",
+            "This command can change clusters, but it cannot prompt for confirmation without a terminal.",
             remedy=remedy,
         )
     for line in details:
         print_text(f"note: {line}", err=True)
     if not _ask(question):
-        raise BevelError(Code.INTERRUPTED, "Nothing was changed.", remedy="")
+        raise BevelError(Code.INTERRUPTED, "Cancelled. Nothing was changed.", remedy="")
 
 
 def _ask(question: str) -> bool:
@@ -59,4 +59,4 @@ def _ask(question: str) -> bool:
 
 def describe_contexts(network: Network) -> str:
     """Format the clusters that this operator modifies, with their contexts."""
-    return join_names(f"{name} (context {context})" for name, context in targets(network))
+    return join_names(name if name == context else f"{name} (context {context})" for name, context in targets(network))

@@ -39,6 +39,8 @@ async def confirm_effects(
             if change.obstacle or change.remedy:
                 printer.line(f"  {change.cause}")
         decide_plan_exit_code(preview.changes, preview.refusal, exit_code=False)
+        if not preview.changes and not preview.unready_nodes and not options.close:
+            question = f"Network {network.name} is up to date. Deploy anyway, to repeat its checks?"
         notes = (*notes, *preview.notes)
         options = replace(options, shown=preview.shown)
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)

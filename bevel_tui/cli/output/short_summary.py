@@ -17,6 +17,7 @@ from bevel_tui.cli.output.checks import format_check_counts
 from bevel_tui.cli.output.summary import describe_verdict
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import RunFinished
+from bevel_tui.views import next_steps
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.host_rows import list_rows_by_origin
@@ -100,7 +101,7 @@ def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[Ne
         _Section("Warnings", [*results.risks, *results.warnings]),
         _Section("Changed", [*results.losses, *filter(None, [_count_releases(view)]), *results.changes]),
         _Section("Notes", results.notes),
-        _Section("Next", [step.command for step in steps]),
+        _Section("Next", list(next_steps.lines(steps))),
     ]
     _print_sections(printer, sections)
 

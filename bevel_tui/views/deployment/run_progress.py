@@ -95,11 +95,6 @@ def _describe_outcome(view: RunView, finished: RunFinished, done: str) -> str:
     return f"is not {'fully ' if had_nodes else ''}{done}: {reason}"
 
 
-def name_state(step: StepView) -> str:
-    """Return the word that screens use for a step's state."""
-    return word(step.state)
-
-
 def count_steps(steps: Iterable[StepView], *, has_ended: bool = False) -> list[Span]:
     """Summarize the steps by state, such as ``27 done, 3 failed, 12 skipped``. Each step is counted once."""
     counts = dict.fromkeys(("done", "running", "failed", "skipped", "pending", "not finished"), 0)

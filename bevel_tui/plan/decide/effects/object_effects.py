@@ -155,5 +155,7 @@ def _describe_group(outcome: _Outcome, changes: Sequence[ObjectChange]) -> Effec
     clusters = join_names(sorted({change.cluster for change in changes}))
     sentence = outcome.sentence.replace("{objects}", names).replace("{cluster}", clusters)
     result = outcome.result.replace("{objects}", names).replace("{cluster}", clusters)
+    if outcome.is_loss and any(change.ref.kind == "Namespace" for change in changes):
+        result += ", including the ledger data and keys"
     effect = make_effect(outcome.code, clusters, sentence, outcome.kind, result=result)
     return replace(effect, objects=tuple(sorted({change.place for change in changes})), is_loss=outcome.is_loss)
