@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import sys
 import textwrap
 from collections.abc import Mapping
@@ -49,9 +48,9 @@ def _print_group(title: str, summaries: Mapping[str, str]) -> None:
 
 
 def _print_wrapped(lead: str, text: str) -> None:
-    width = min(max(40, shutil.get_terminal_size().columns - 1), 100)
-    indent = " " * len(lead)
-    click.echo(textwrap.fill(text, width, initial_indent=lead, subsequent_indent=indent, break_on_hyphens=False))
+    from bevel_tui.cli.output.text_stream import print_text
+
+    print_text(lead + text, hang=len(lead))
 
 
 def _print_list() -> None:

@@ -56,7 +56,7 @@ def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, spe
     Raises BevelError(usage) if there is no terminal.
     """
     if options.has_terminal() and not can_show_screens():
-        click.echo("Full-screen mode needs a UTF-8 locale, such as LANG=C.UTF-8. Using plain prompts instead.")
+        click.echo("Full-screen mode needs a UTF-8 locale, such as LANG=C.UTF-8.\nUsing plain prompts instead.")
         return ask_questions(kubeconfig=kubeconfig, output=output, speed=speed)
     if not can_show_screens():
         raise BevelError(Code.USAGE, "The wizard needs a terminal.", remedy="bevel-tui setup --plain")
@@ -72,8 +72,16 @@ def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, spe
         return _run_demo()
     if not is_served():
         _print_result(app, setup)
-        sys.stdout.write(setup.describe_kept_drafts())
+        _mention_drafts(setup)
     return int(code or 0)
+
+
+def _mention_drafts(setup: Setup) -> None:
+    from bevel_tui.cli.output.text_stream import print_text
+
+    text = setup.describe_kept_drafts()
+    if text:
+        print_text(text)
 
 
 def _run_demo() -> int:

@@ -88,7 +88,7 @@ async def test_home_names_the_missing_kubeconfig_and_a_drafts_age_and_clusters()
 def test_only_this_sessions_drafts_are_mentioned_on_exit(tmp_path):
     start_answers("earlier")
     setup = start_answers()
-    assert setup.describe_kept_drafts() == "Your answers for trade are saved as a draft. To continue:\n  bevel-tui\n"
+    assert setup.describe_kept_drafts() == "Your answers for trade are saved as a draft. To continue:\n  bevel-tui"
     setup.save(tmp_path / "trade.yaml")
     assert setup.describe_kept_drafts() == ""
 

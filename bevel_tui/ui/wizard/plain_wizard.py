@@ -10,10 +10,9 @@ from __future__ import annotations
 import asyncio
 import shutil
 import sys
-import textwrap
 from collections.abc import Callable, Sequence
 from contextlib import aclosing
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from typing import Literal
@@ -37,7 +36,7 @@ from bevel_tui.views import review_facts
 from bevel_tui.views.plan_needs import draw_needs
 from bevel_tui.views.problems import format_error
 from bevel_tui.views.state_labels import Line, clean, plural, strip_styles
-from bevel_tui.views.text_width import Canvas, wrap, wrap_fact
+from bevel_tui.views.text_width import Canvas, wrap, wrap_fact, wrap_text
 
 #: A (value, label) pair
 Choice = tuple[str, str]
@@ -150,11 +149,7 @@ def _measure_width() -> int:
 
 def wrap_line(line: str, hang: int | None = None) -> list[str]:
     """Word-wrap a line to the terminal's width, indenting continuation lines by `hang`."""
-    indent = len(line) - len(line.lstrip()) if hang is None else hang
-    width = _measure_width()
-    return textwrap.wrap(
-        line, width, subsequent_indent=" " * indent, break_long_words=False, break_on_hyphens=False
-    ) or [""]
+    return wrap_text(line.rstrip(), _measure_width(), hang) or [""]
 
 
 def run(setup: Setup, ask: TerminalPrompts, *, sandbox: bool) -> WizardOutcome:
@@ -268,7 +263,7 @@ class PlainWizard:
         if section.id == "organizations":
             self._ask_organization_count()
         if is_brief:
-            self._ask_fields(section, self._is_essential)
+            self._ask_fields(section, self._is_essential, is_brief=True)
             self.ask.write_line(f"  {summarize_section(self.setup.draft, section.id)}")
             return
         self._ask_fields(section, lambda field: not field.advanced)
@@ -283,7 +278,9 @@ class PlainWizard:
             return True
         return any(problem.severity == "error" for problem in self.setup.draft.evaluate().at(field.path))
 
-    def _ask_fields(self, section: questions.Section, is_wanted: Callable[[Field], bool]) -> None:
+    def _ask_fields(
+        self, section: questions.Section, is_wanted: Callable[[Field], bool], *, is_brief: bool = False
+    ) -> None:
         title = ""
         while True:
             open_fields = [
@@ -295,7 +292,10 @@ class PlainWizard:
             if not open_fields:
                 return
             group, field = open_fields[0]
-            if group.title != title:
+            if is_brief and name_field(field.path) == "organizations.name":
+                note = f" ({group.note})" if group.note else ""
+                field = replace(field, label=f"Name of organization {int(field.path[1]) + 1}{note}")
+            elif group.title != title:
                 title = group.title
                 if title:
                     self.ask.write_line(f"{title}{f' ({group.note})' if group.note else ''}")
