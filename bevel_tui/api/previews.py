@@ -75,11 +75,9 @@ async def read_forecast(network: Network, options: RunOptions) -> Forecast:
     from bevel_tui.plan.forecast import Forecast, list_volumes
 
     async with propose(read_versions(network), options, "deploy") as (proposal, clusters):
-        if proposal.conflict is not None:
-            raise proposal.conflict
         volumes = await evaluate(lambda running: list_volumes(proposal.plan, running), proposal.running, clusters)
     warnings = tuple(notice.text for notice in proposal.notices if notice.level == "warning")
-    return Forecast(proposal.network, proposal.plan, volumes, warnings)
+    return Forecast(proposal.network, proposal.plan, volumes, warnings, proposal.conflict)
 
 
 async def preview_removal(network: Network, options: RunOptions) -> Preview:

@@ -143,6 +143,10 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
         short_summary.write(results(), last.view, last.view.finished, steps[:1], saved=str(setup.saved or ""))
     else:
         closing(results(), last.view, preset=setup.saved, report=last.report, steps=steps)
+    if last.deployment is not None and last.deployment.rehearsal:
+        results().line(
+            "The simulated clusters are gone. To use real ones, open your preset or draft in the wizard, and change Clusters."
+        )
 
 
 def build_hooks(speed: float) -> Hooks:

@@ -18,6 +18,7 @@ from bevel_tui.records.text.enumerations import join_names
 
 #: number of nodes or services that a message lists by name
 _MAX_NAMES = 3
+_ADVICE = "Fine for a trial. High availability needs at least three clusters."
 
 
 class Host(NamedTuple):
@@ -81,7 +82,7 @@ def find_critical_clusters(network: Network) -> dict[str, list[Service]]:
 
 
 class ClusterLosses(NamedTuple):
-    """What the loss of a cluster would do: either `warnings`, or a `remark` if there is nothing to warn about."""
+    """What the loss of a cluster would do. `remark` is advice on the `warnings`, or the answer if there are none."""
 
     warnings: tuple[str, ...] = ()
     remark: str = ""
@@ -96,7 +97,7 @@ def describe_cluster_losses(network: Network) -> ClusterLosses:
         return ClusterLosses(remark=f"All nodes are in cluster {clusters.pop()}, so losing it stops the ledger.")
     warnings = tuple(_describe_critical_clusters(find_critical_clusters(network)))
     if warnings:
-        return ClusterLosses(warnings)
+        return ClusterLosses(warnings, _ADVICE if len(clusters) < 3 else "")
     if knows_voters:
         return ClusterLosses(remark="The ledger survives the loss of any one cluster.")
     return ClusterLosses(remark="Whether the ledger survives losing a cluster depends on nodes outside this preset.")
@@ -112,11 +113,12 @@ def _describe_critical_clusters(critical: Mapping[str, Sequence[Service]]) -> It
         elif voters:
             yield f"Losing cluster {cluster} stops {outcome}."
         else:
-            clusters_by_outcome.setdefault(outcome, []).append(cluster)
+            # `Service.quorum` leaves out the partners, who may be able to endorse instead
+            is_certain = all(not service.partners or service.needs_partners for service in services)
+            verb = "stops" if is_certain else "may stop"
+            clusters_by_outcome.setdefault(f"{verb} {outcome}", []).append(cluster)
     for outcome, clusters in clusters_by_outcome.items():
-        # `Service.quorum` leaves out the partners, who may be able to endorse instead
-        is_certain = any(not service.partners or service.needs_partners for service in critical[clusters[0]])
-        yield f"Losing cluster {join_names(clusters, 'or')} {'stops' if is_certain else 'may stop'} {outcome}."
+        yield f"Losing cluster {join_names(clusters, 'or')} {outcome}."
 
 
 def _describe_share(voters: Collection[LedgerNode], cluster: str) -> str:

@@ -194,7 +194,8 @@ def _suggest_presets(path: Path) -> str:
     close = spelling_suggestions.find_nearest(stem, [name for name, file in files.items() if file != path])
     if close:
         return f"Did you mean {printable(str(files[close]), 200)}?"
-    close = spelling_suggestions.find_nearest(stem, shipped.names())
+    of_ledger = (name for name in shipped.RECOMMENDED if name.startswith(f"{stem}-"))
+    close = next(of_ledger, None) or spelling_suggestions.find_nearest(stem, shipped.names())
     if close:
         return f"Did you mean {close}?"
     return "Specify a preset file. To list the shipped presets: bevel-tui presets"

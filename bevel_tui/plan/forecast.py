@@ -13,6 +13,7 @@ from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.quantities import quantity
@@ -36,6 +37,8 @@ class Forecast:
     volumes: tuple[ReleaseVolumes, ...] = field(repr=False)
     #: the warnings that result from the state of the clusters
     warnings: tuple[str, ...] = ()
+    #: why the network cannot share its clusters with another network
+    conflict: BevelError | None = None
 
 
 def forecast_new_network(network: Network) -> Forecast:

@@ -96,6 +96,8 @@ def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Li
 
 
 def _find_warnings(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]:
+    if row is not None and row.simulated and row.state == "waiting":
+        return
     if row is None or row.state != "reachable":
         yield "this cluster has not responded yet"
         return

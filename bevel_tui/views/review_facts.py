@@ -28,6 +28,7 @@ from bevel_tui.views.confirmation_text import targets
 from bevel_tui.views.drawing import Drawing, DrawnNode, name_role
 from bevel_tui.views.network_drawings import describe_draft
 from bevel_tui.views.plan_needs import list_cluster_warnings
+from bevel_tui.views.problems import format_error
 from bevel_tui.views.state_labels import Line, plural
 from bevel_tui.views.text_width import Canvas, wrap
 
@@ -124,7 +125,8 @@ def describe_forecast(draft: Draft, forecast: Forecast) -> Drawing:
 
 def add_read_error(forecast: Forecast, error: BevelError) -> Forecast:
     """Return the forecast with a warning that the clusters could not confirm it."""
-    return replace(forecast, warnings=(f"Domains and sizes are not confirmed by the clusters. {error.message}",))
+    reason = " ".join(format_error(error).splitlines())
+    return replace(forecast, warnings=(f"Domains and sizes are not confirmed by the clusters. {reason}",))
 
 
 def list_warnings(draft: Draft, forecast: Forecast, *, simulated: bool, is_surveying: bool = True) -> list[str]:
@@ -146,7 +148,12 @@ def list_warnings(draft: Draft, forecast: Forecast, *, simulated: bool, is_surve
 
 
 def draw_warnings(forecast: Forecast, warnings: Iterable[str], canvas: Canvas) -> list[Line]:
-    """Render the warnings. The loss of a cluster is mentioned even if it is not among them."""
-    lines = [line for warning in warnings for line in wrap(canvas, (f"! {warning}", "yellow"))]
-    remark = describe_cluster_losses(forecast.network).remark
-    return [*wrap(canvas, remark, hang=0), *lines] if remark else lines
+    """Render the result of `list_warnings`, with any conflict and the remark on the loss of a cluster."""
+    paragraphs = [(f"! {warning}", "yellow") for warning in warnings]
+    losses = describe_cluster_losses(forecast.network)
+    if losses.remark:
+        remark = (f"  {losses.remark}", "dim") if losses.warnings else (losses.remark, "")
+        paragraphs.insert(len(losses.warnings), remark)
+    if forecast.conflict is not None:
+        paragraphs[:0] = [(line, "red") for line in f"Error: {format_error(forecast.conflict)}".splitlines()]
+    return [line for paragraph in paragraphs for line in wrap(canvas, paragraph)]

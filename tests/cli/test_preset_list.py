@@ -1,9 +1,12 @@
 """`bevel-tui presets` lists every preset, starting with the recommended ones."""
 
+import pytest
 from click.testing import CliRunner
 
 from bevel_tui.cli.presets import command
 from bevel_tui.network import shipped
+from bevel_tui.network.load import load
+from bevel_tui.records.errors import BevelError
 
 
 def test_in_a_pipe_every_unindented_line_starts_with_a_name():
@@ -24,3 +27,9 @@ def test_on_a_terminal_all_presets_fit_one_screen(capsys, monkeypatch):
 
 def test_every_besu_and_fabric_preset_is_in_a_group():
     assert [name for name in shipped.list_other_ledgers() if name.startswith(("besu", "fabric"))] == []
+
+
+def test_a_ledgers_name_suggests_its_recommended_preset():
+    with pytest.raises(BevelError) as caught:
+        load("fabric")
+    assert caught.value.remedy == "Did you mean fabric-two-clusters?"

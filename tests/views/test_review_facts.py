@@ -7,6 +7,8 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.fatal_losses import describe_cluster_losses
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views import review_facts
+from bevel_tui.views.state_labels import strip_styles
+from bevel_tui.views.text_width import Canvas
 from tests.deployed import with_deployed_copy
 
 
@@ -89,3 +91,14 @@ async def test_a_running_network_keeps_its_domains_and_larger_volumes(deployed):
     rows = read_rows(setup, await setup.read_forecast(setup.draft.evaluate().network))
     assert rows["Domains"] == "east.example.test, west.example.test"
     assert rows["Volumes"] == "50 GiB per validator, 50 GiB per member"
+
+
+@with_deployed_copy("besu-two-clusters")
+async def test_a_conflict_with_another_network_is_shown_with_its_remedy(deployed):
+    setup = open_preset("besu-two-clusters", kubeconfig=deployed.options.kubeconfig)
+    setup.draft.set(("name",), "second")
+    for index, name in enumerate(("mint", "bank")):
+        setup.draft.set(("organizations", index, "name"), name)
+    forecast = await setup.read_forecast(setup.draft.evaluate().network)
+    lines = review_facts.draw_warnings(forecast, [], Canvas(1000))
+    assert forecast.conflict.remedy in "\n".join(map(strip_styles, lines))

@@ -220,6 +220,8 @@ class ReviewScreen(StepScreen):
                 (f"✗ {plural(len(validation.errors), 'answer needs', 'answers need')} fixing. ", "bold $error"),
                 "Select an error to go to its question.",
             )
+        if self._forecast.conflict is not None:
+            return Content.styled("✗ This network conflicts with another one. See the Summary tab.", "bold $error")
         counts = review_facts.describe_size(self._forecast)
         warning_count = len(
             {*(problem.message for problem in validation.problems), *self._list_warnings(self._forecast)}
@@ -331,6 +333,7 @@ class ReviewScreen(StepScreen):
         names = [name for name, _ in _VIEWS]
         titles = [title for name, title in _VIEWS if name != "changes" or self._compared is not None]
         self.query_one("#views", TabbedScroll).show_tabs(titles, names.index(self._view))
+        self.query_one("#answers").set_class(self._view == "changes", "-short")
         view = self.query_one("#view", Static)
         view.set_class(self._view == "document", "-whole-lines")
         view.update(self._build_view_content())
