@@ -30,6 +30,9 @@ if TYPE_CHECKING:
     from bevel_tui.ui.wizard.session import Setup
     from bevel_tui.views.network_state import StateName
 
+#: Seconds that the network gets to recover by itself before the demo offers to deploy it again
+_RECOVERY_SECONDS = 45.0
+
 
 class DemoApp(BevelApp):
     """The application for the guided demo.
@@ -63,6 +66,7 @@ class DemoApp(BevelApp):
         #: The latest deployment to simulated clusters. Faults are never injected anywhere else.
         self._deployment: Deployment | None = None
         self._progress = demo_guide.DemoProgress()
+        self._recovery_deadline = 0.0
         self.guide = demo_guide.ANSWERING
 
     def on_ready(self) -> None:
@@ -100,6 +104,9 @@ class DemoApp(BevelApp):
         has_tested_links = any(screen.source.link_tests.has_failure for screen in self._list_dashboards())
         if self._progress.firewall == "hidden" and (is_reading_cause or has_tested_links):
             self._progress.firewall = "found"
+        is_recovering = self.guide.move in ("show-dashboard", "redeploy") and not self._is_node_stopped()
+        if not is_recovering:
+            self._recovery_deadline = self.clock() + _RECOVERY_SECONDS
 
     def _choose_guide(self) -> demo_guide.DemoGuide:
         is_reviewing = isinstance(self.screen, ReviewScreen)
@@ -110,15 +117,18 @@ class DemoApp(BevelApp):
         if self._deployment is None or not is_deployed:
             if has_active_run:
                 return demo_guide.DEPLOYING
-            if isinstance(self.screen, DeployScreen):
+            if self._deployment is not None and isinstance(self.screen, DeployScreen):
                 return demo_guide.UNFINISHED
             return demo_guide.REVIEWING if is_reviewing else demo_guide.ANSWERING
         network = self._deployment.network
+        outcomes = (screen.source.repair_outcome for screen in self._list_dashboards())
         return demo_guide.choose_guide(
             self._progress,
             self._read_state(network.name),
             has_active_run=has_active_run,
             is_node_stopped=self._is_node_stopped(),
+            is_checking_repair=any(outcome and outcome.state == "waiting" for outcome in outcomes),
+            is_overdue=self.clock() > self._recovery_deadline,
             has_links=len(network.clusters) > 1,
         )
 
@@ -147,7 +157,7 @@ class DemoApp(BevelApp):
     # ------------------------------------------------------------ Ctrl+N
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Let the wizard handle Ctrl+N until the network is deployed."""
+        """Let the wizard handle Ctrl+N before the deployment and after the last step."""
         if action == "next":
             return self.guide.move is not None
         return super().check_action(action, parameters)
@@ -184,8 +194,6 @@ class DemoApp(BevelApp):
                 self.show_run(next(session for session in self.sessions if session.running))
             case "show-dashboard":
                 await self._show_dashboard(deployment)
-            case "quit":
-                await self.action_quit()
 
     def _watch(self, deployment: Deployment) -> None:
         self.call_later(self._show_dashboard, deployment)

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Literal, NamedTuple
 if TYPE_CHECKING:
     from bevel_tui.views.network_state import StateName
 
-DemoMove = Literal["cut", "reconnect", "stop-node", "redeploy", "show-run", "show-dashboard", "quit"]
+DemoMove = Literal["cut", "reconnect", "stop-node", "redeploy", "show-run", "show-dashboard"]
 
 
 @dataclass(slots=True)
@@ -41,6 +41,11 @@ ANSWERING = DemoGuide(1, "Change anything you like, then deploy from the Review 
 NOT_SIMULATED = DemoGuide(1, "To continue the demo, choose simulated clusters in the first step.")
 DEPLOYING = DemoGuide(2, "Deploying the network to simulated clusters.")
 UNFINISHED = DemoGuide(2, "The deployment did not finish. Press Ctrl+N to resume it.", "redeploy")
+_WAITING_TEXTS = {
+    2: "Watch the network recover.",
+    3: "Firewall removed. Watch the network recover.",
+    4: "The dashboard now checks that the network has recovered.",
+}
 
 
 def choose_guide(
@@ -49,14 +54,19 @@ def choose_guide(
     *,
     has_active_run: bool = False,
     is_node_stopped: bool = False,
+    is_checking_repair: bool = False,
+    is_overdue: bool = False,
     has_links: bool = True,
 ) -> DemoGuide:
     """Return the guide for a network that has been deployed.
 
-    `state` is None if no dashboard is open. `has_links` means that the network spans several clusters.
+    `state` is None if no dashboard is open. `is_overdue` means that the network should have recovered by now, and
+    `has_links` means that the network spans several clusters.
     """
     if progress.firewall == "found":
-        return DemoGuide(3, "You found it: a firewall between the clusters. Ctrl+N removes it.", "reconnect")
+        return DemoGuide(3, "You found it: a firewall has cut the link. Ctrl+N restores it.", "reconnect")
+    if progress.firewall == "hidden" and state in ("asking", "running"):
+        return DemoGuide(3, "Something is about to go wrong. Watch the nodes.", "reconnect")
     if progress.firewall == "hidden" and state is not None:
         return DemoGuide(3, "Something broke. Why? Press 1 for findings, Enter to open one.", "reconnect")
     step = _count_steps(progress)
@@ -72,11 +82,13 @@ def choose_guide(
         return DemoGuide(step, "Press Ctrl+N to deploy the network again.", "redeploy")
     if is_node_stopped:
         return DemoGuide(step, "Someone stopped a node. Press a on its finding to repair it.", "redeploy")
-    if state != "running":
-        return DemoGuide(step, "Watch the network recover. If it doesn't, Ctrl+N redeploys it.", "redeploy")
+    if state != "running" and is_overdue:
+        return DemoGuide(step, "The network has not recovered. Press Ctrl+N to deploy it again.", "redeploy")
+    if state != "running" or is_checking_repair:
+        return DemoGuide(step, _WAITING_TEXTS[step], "show-dashboard")
     if not progress.has_stopped_node:
         return DemoGuide(3, "It has recovered. Press Ctrl+N for a fault that you repair yourself.", "stop-node")
-    return DemoGuide(5, "The network is healthy again. Look around, or press q to quit.", "quit")
+    return DemoGuide(5, "The network is healthy again. Look around, or press q to quit.")
 
 
 def _count_steps(progress: DemoProgress) -> int:

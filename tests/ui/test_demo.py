@@ -43,8 +43,8 @@ async def test_following_every_suggestion_ends_healthy():
             ("escape ctrl+t t", "links tested", "✗ east", "✗ west"),
             ("ctrl+n", "It has recovered", "✓ HEALTHY"),
             ("ctrl+n", "Demo 4/5", "Undo manual changes: carrier/"),
-            ("a", "Undo the manual changes to carrier/"),
-            ("d", "Demo 5/5", "✓ HEALTHY", "4/4 nodes"),
+            ("a", "Undo the manual changes to carrier/", "again."),
+            ("d", "Demo 5/5", "✓ The repair of", "✓ HEALTHY", "4/4 nodes"),
         )
         await pilot.press("q")
     assert app.return_value == 0
@@ -65,8 +65,7 @@ async def test_leaving_the_path_and_skipping_the_repair_ends_healthy():
             ("ctrl+n", "Something broke", "not accepting transactions"),
             ("ctrl+t t ctrl+n", "Demo 3/5"),  # the firewall is removed while the links are being tested
         )
-        while app.return_value is None:
-            state = app._read_state("demo")
+        while app.guide.step < 5:
             await app.action_next()
-            await asyncio.sleep(0 if app.return_value is not None else 1)
-    assert (app.return_value, state) == (0, "running")
+            await asyncio.sleep(1)
+        await follow(user, ("w", "Demo 5/5", "✓ HEALTHY", "4/4 nodes"))

@@ -12,7 +12,7 @@ GUIDES = [
 
 
 def test_the_demo_only_ends_with_a_healthy_network_after_the_repair():
-    ends = {(done.firewall, done.has_stopped_node, state) for done, state, guide in GUIDES if guide.move == "quit"}
+    ends = {(done.firewall, done.has_stopped_node, state) for done, state, guide in GUIDES if guide.step == 5}
     assert ends == {("pending", True, "running"), ("removed", True, "running")}
 
 
@@ -27,6 +27,15 @@ def test_the_firewall_is_removed_before_anything_is_redeployed():
 
 def test_a_single_cluster_gets_no_firewall():
     assert choose_guide(DemoProgress(), None, has_links=False).move == "stop-node"
+
+
+def test_the_demo_does_not_end_before_the_repair_is_verified():
+    assert choose_guide(DemoProgress("removed", True), "running", is_checking_repair=True).step == 4
+
+
+def test_a_recovering_network_is_only_redeployed_if_it_takes_too_long():
+    moves = [choose_guide(DemoProgress("removed"), "down", is_overdue=each).move for each in (False, True)]
+    assert moves == ["show-dashboard", "redeploy"]
 
 
 def test_a_second_run_is_not_started():

@@ -156,7 +156,9 @@ class _SelectedObject:
             title = f"Undo the manual changes to {subject}?"
             losses = _describe_overwritten(self.cluster, release)
             pods = self._list_reconfigured_pods(release)
-            if pods or any(map(restarts_pods, _list_changes(self.cluster, release))):
+            if self._is_scaled_to_zero():
+                losses += " Its pods will start again."
+            elif pods or any(map(restarts_pods, _list_changes(self.cluster, release))):
                 losses += " Its pods will restart."
             yield self._reapply(
                 release, release.revision, losses, kind="put-back", title=title, network=network, pods=pods
@@ -195,6 +197,10 @@ class _SelectedObject:
         place = (self.kind, self.namespace, self.name)
         if any((change.kind, change.namespace, change.name) == place for change in self.cluster.changed):
             return True
+        return self._is_scaled_to_zero()
+
+    def _is_scaled_to_zero(self) -> bool:
+        place = (self.kind, self.namespace, self.name)
         obj = self.cluster.find(*place) if self.kind in {"StatefulSet", "Deployment"} else None
         return obj is not None and obj.spec.get("replicas") == 0
 

@@ -70,7 +70,7 @@ def evaluate_repair(
     """Return a repair's outcome so far. `state` is that of its network, or None if it belongs to no known network."""
     if repair.error:
         return _describe_failure(repair, repair.error)
-    unknown = RepairOutcome("waiting", f"It is not known yet whether the repair of {repair.subject} worked.")
+    unknown = RepairOutcome("waiting", f"Checking whether the repair of {repair.subject} worked.")
     elapsed = snapshot.taken - repair.applied_at
     cluster = snapshot.cluster(repair.cluster)
     if elapsed < SETTLE_SECONDS or cluster is None or cluster.access.state != "ok":
