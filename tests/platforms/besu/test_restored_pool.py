@@ -5,7 +5,7 @@ import subprocess
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
-from itertools import count, repeat
+from itertools import chain, count, repeat
 
 import pytest
 
@@ -61,9 +61,13 @@ def list_reconnected_peers(folder, pools, *, before_rounds=(":", ":", ":"), list
     return server.removed
 
 
-def test_one_connected_peer_is_reconnected_once_for_each_restored_pool(tmp_path):
+def test_no_further_peer_is_reconnected_once_the_transactions_are_in_a_block(tmp_path):
+    assert list_reconnected_peers(tmp_path, chain(repeat([1], 3), repeat([]))) == [CONNECTED]
+
+
+def test_transactions_that_stay_pending_cost_one_attempt_per_peer_and_restore(tmp_path):
     rounds = [":", ":", "touch -d 2030-01-01 data", ":"]
-    assert list_reconnected_peers(tmp_path, repeat([1, 2]), before_rounds=rounds) == [CONNECTED, CONNECTED]
+    assert list_reconnected_peers(tmp_path, repeat([1, 2]), before_rounds=rounds) == [CONNECTED, ALSO_CONNECTED] * 2
 
 
 def test_a_peer_that_has_left_is_not_chosen(tmp_path):
