@@ -109,7 +109,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.presses("m")
         await ann.expect_screen("manage", "Back up keys")
         await ann.presses("b")
-        await ann.expect_screen("backup-asked", "Public key")
+        await ann.expect_screen("backup-asked", "public key")
         await ann.steps("enter", "enter", "w")
         await ann.waits_for_task()
         await ann.expect_screen("backup", "The backup is in")
