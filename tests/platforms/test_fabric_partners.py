@@ -14,7 +14,7 @@ from bevel_tui.network.services import list_services
 from bevel_tui.platforms.common.permanent_facts import LedgerLists
 from bevel_tui.platforms.fabric.definitions.ledger_messages import read_channel_policy
 from bevel_tui.platforms.fabric.organization_file import OrganizationFile
-from bevel_tui.platforms.fabric.partners.occasions import refuse_expired_partners
+from bevel_tui.platforms.fabric.partners.command_effects import refuse_expired_partners
 from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.protobuf import encode
 from bevel_tui.records.errors import BevelError

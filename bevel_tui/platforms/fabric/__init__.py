@@ -38,13 +38,13 @@ def _list_lost_majorities(facts: PermanentFacts, gone: Collection[str], deleted:
 
 
 def _refuse_expired_partners(facts: PermanentFacts, now: float) -> None:
-    from bevel_tui.platforms.fabric.partners.occasions import refuse_expired_partners
+    from bevel_tui.platforms.fabric.partners.command_effects import refuse_expired_partners
 
     refuse_expired_partners(facts, now)
 
 
 def _list_notes(network: Network) -> Sequence[str]:
-    from bevel_tui.platforms.fabric.partners.occasions import list_plan_notes
+    from bevel_tui.platforms.fabric.partners.command_effects import list_plan_notes
 
     return list_plan_notes(network)
 
@@ -125,7 +125,7 @@ PLATFORM = Platform(
         "member_reader": "bevel_tui.platforms.fabric.member_reader",
         "change_rules": "bevel_tui.platforms.fabric.change_rules",
         "connection": "bevel_tui.platforms.fabric.connection",
-        "partners": "bevel_tui.platforms.fabric.partners.occasions",
+        "partners": "bevel_tui.platforms.fabric.partners.command_effects",
         "tool_files": "bevel_tui.platforms.fabric.tool_files",
         "sources": "bevel_tui.platforms.fabric.definitions.sources",
         "contracts": "bevel_tui.platforms.fabric.contracts.calls",

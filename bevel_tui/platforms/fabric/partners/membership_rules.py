@@ -16,8 +16,8 @@ from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_me
 from bevel_tui.platforms.fabric.history import ChannelHistory, list_organizations_with_keys, read_facts, read_policies
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_partners
+from bevel_tui.platforms.fabric.partners.command_effects import describe_admission, describe_majority
 from bevel_tui.platforms.fabric.partners.majority import MAJORITY, list_lost_majorities, list_outsiders, list_own_names
-from bevel_tui.platforms.fabric.partners.occasions import describe_admission, describe_majority
 from bevel_tui.platforms.fabric.partners.preset_rules import WITHOUT_MAJORITY
 from bevel_tui.platforms.fabric.settings import ExternalOrganization
 from bevel_tui.records.effects import CHANNEL, PARTNER_DIFFERS, PARTNER_UNCHANGED, Effect, make_effect
