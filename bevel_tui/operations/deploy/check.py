@@ -19,7 +19,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHol
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.events import AnyEvent, CheckDone
+from bevel_tui.records.events import CheckDone
 from bevel_tui.records.steps import CheckStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -67,9 +67,9 @@ async def check_network(run: Run) -> bool:
     return True
 
 
-def _account_for_refusals(event: AnyEvent, refusals: list[CheckResult]) -> AnyEvent:
+def _account_for_refusals(event: CheckDone, refusals: list[CheckResult]) -> CheckDone:
     """Add a warning to a check's remedy if a deployment would be refused, because many remedies end in one."""
-    if not isinstance(event, CheckDone) or not event.result.remedy:
+    if not event.result.remedy:
         return event
     result = event.result.model_copy(update={"remedy": warn_about_refusals(event.result.remedy, refusals)})
     return event.model_copy(update={"result": result})

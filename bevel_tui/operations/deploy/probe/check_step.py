@@ -53,7 +53,7 @@ class CheckSettings:
 
     reach: Reachability
     plan: Plan
-    emit: Emitter
+    emit: Callable[[CheckDone], object]
     cancel: Cancellation
     hosts: dict[str, str]
     rounds: CheckRounds
