@@ -99,11 +99,12 @@ def _describe_successes(proofs: list[str], omissions: list[str], nodes: Sequence
             "remedy": "Fix the problems reported by the failed checks, then run the check again.",
         }
     count = len(answered)
-    responding = f"{count} of {count} addresses are responding; bevel-tui cannot test whether the nodes are in sync"
+    responding = f"{count} of {count} addresses are responding"
     summary = "; ".join([*(proofs or [responding]), *omissions])
     if unqueried:
         summary += f"; {len(unqueried)} of {len(answered | unqueried)} addresses not checked"
-    return {"summary": summary, "evidence": tuple(sorted(map(_quote, queried)))}
+    facts = {} if proofs else {"sync": "untested"}
+    return {"summary": summary, "evidence": tuple(sorted(map(_quote, queried))), "facts": facts}
 
 
 def _quote(result: CheckResult) -> str:

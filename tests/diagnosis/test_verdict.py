@@ -310,3 +310,18 @@ def test_a_wrong_name_on_the_path_precedes_other_names():
     missing = [wrong.model_copy(update={"id": "dns-resolves", "code": "dns-missing", "target": host}) for host in hosts]
     roots = diagnose(replace(take(network, HEALTHY), checks=(*missing, wrong))).roots
     assert [root.code for root in roots] == ["DNS-WRONG", "DNS-RECORD"]
+
+
+@pytest.mark.parametrize(
+    ("has_heights", "ending"), [(True, ""), (False, "; bevel-tui cannot test whether the nodes are in sync")]
+)
+def test_sync_is_only_called_untested_if_the_nodes_report_no_heights(has_heights, ending):
+    network = describe(*BESU)
+    snapshot = take(network, besu_pages(each(4, 4), each(4, 4)))
+    if not has_heights:
+        snapshot = replace(snapshot, ledgers=tuple(replace(one, height=None) for one in snapshot.ledgers))
+    total = CheckResult(
+        id=WORKS, cluster="east", target=network.name, status="ok", summary="all respond", facts={"sync": "untested"}
+    )
+    (line,) = list_ledger_lines(replace(snapshot, checks=(total,)))
+    assert line.summary == f"accepts transactions; all respond{ending}"

@@ -42,7 +42,7 @@ def test_a_node_behind_is_a_warning() -> None:
 def test_it_is_said_where_agreement_is_not_asked() -> None:
     assert line(result("protocol")) == (
         "ok",
-        "1 of 1 addresses are responding; bevel-tui cannot test whether the nodes are in sync",
+        "1 of 1 addresses are responding",
     )
 
 

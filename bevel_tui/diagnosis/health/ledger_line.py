@@ -26,6 +26,7 @@ def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
     - ``not-from``: the organizations that cannot send transactions, if others can or might.
     - ``joined``: set if the answer is about following a partner's chain; ``syncing`` if nodes only have to catch up.
     - ``note``: `Health.note`, if there is one.
+    - ``sync``: ``untested`` if no check has compared the nodes. Their own responses may still show their heights.
     - ``impaired``: set if the answer is unknown but a fault is certain.
     """
     return [_build_line(snapshot, network) for network in snapshot.networks]
@@ -71,6 +72,9 @@ def _build_summary(health: Health, total: CheckResult) -> str:
     is_explained = health.reason and health.nodes  # some platforms have only checks, and no node information
     if is_explained or health.is_joined or not total.summary:
         return health.sentence
+    has_heights = any(figures.height is not None for state in health.nodes for figures in state.figures)
+    if total.facts.get("sync") == "untested" and not has_heights:
+        return f"{health.sentence}; {total.summary}; bevel-tui cannot test whether the nodes are in sync"
     return f"{health.sentence}; {total.summary}"
 
 
