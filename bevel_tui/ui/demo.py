@@ -116,7 +116,8 @@ class DemoApp(BevelApp):
         is_deployed = any(run.deployed and self._is_in_sandbox(run.deployed[1].kubeconfig) for run in self.sessions)
         if self._deployment is None or not is_deployed:
             if has_active_run:
-                return demo_guide.DEPLOYING
+                is_open = any(isinstance(screen, DeployScreen) for screen in self.screen_stack)
+                return demo_guide.DEPLOYING if is_open else demo_guide.DEPLOYING_UNSEEN
             if self._deployment is not None and isinstance(self.screen, DeployScreen):
                 return demo_guide.UNFINISHED
             return demo_guide.REVIEWING if is_reviewing else demo_guide.ANSWERING

@@ -40,6 +40,7 @@ REVIEWING = DemoGuide(1, "Press Ctrl+N to deploy this network to simulated clust
 ANSWERING = DemoGuide(1, "Change anything you like, then deploy from the Review step.")
 NOT_SIMULATED = DemoGuide(1, "To continue the demo, choose simulated clusters in the first step.")
 DEPLOYING = DemoGuide(2, "Deploying the network to simulated clusters.")
+DEPLOYING_UNSEEN = DemoGuide(2, "The deployment is still running. Press Ctrl+N to return to it.", "show-run")
 UNFINISHED = DemoGuide(2, "The deployment did not finish. Press Ctrl+N to resume it.", "redeploy")
 _WAITING_TEXTS = {
     2: "Watch the network recover.",

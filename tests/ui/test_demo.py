@@ -59,7 +59,9 @@ async def test_leaving_the_path_and_skipping_the_repair_ends_healthy():
         await follow(
             user,
             ("", "Demo 1/5", "Ready to deploy"),
-            ("ctrl+n", "Press Ctrl+N to break something"),
+            ("ctrl+n", "Demo 2/5", "steps done"),
+            ("p escape", "The deployment is still running"),  # paused, so that it cannot finish first
+            ("ctrl+n p", "Press Ctrl+N to break something"),
             ("w", "4/4 nodes", "✓ HEALTHY"),
             ("ctrl+n escape", "return to the dashboard"),
             ("ctrl+n", "Something broke", "not accepting transactions"),
