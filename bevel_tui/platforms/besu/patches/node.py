@@ -272,7 +272,7 @@ def disable_balance_check(tree: Tree) -> Tree:
     "besu-node",
     after=(STOP_SIGNAL, CURRENT_OPTIONS, DIRECT_PEERS),
     revision=2,
-    reason="A node that starts during a DNS outage of more than a minute stays isolated until it restarts.",
+    reason="A node that starts during a long DNS outage stays isolated, and transactions that an isolated node accepts stay pending.",
 )
 def add_late_peers(tree: Tree) -> Tree:
     """Start Besu with the peers that resolve and are listening, and add the others as soon as they are.
