@@ -272,6 +272,26 @@ async def test_the_review_warns_about_east_once_and_draws_every_counted_node(pre
         assert picture(app).lower().count("cluster east") == 1
 
 
+async def test_deploying_during_a_run_returns_to_that_run(monkeypatch, tmp_path):
+    deployed = Deployed()
+    app, setup = wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=deployed))
+    network = api.load("besu-haproxy")
+    setup.begin(network)
+    shown = []
+    monkeypatch.setattr(app, "show_run", shown.append)
+    monkeypatch.setattr(Played, "running", True)
+    monkeypatch.setattr(Played, "network", network.name)
+    async with running(app, (80, 24)) as pilot:
+        run = Played(Story().failed)
+        run.deployment = Deployment(network=network, options=RunOptions())
+        app.sessions.append(run)
+        await app.push_screen(create_step_screen("review", setup))
+        await press(pilot, "ctrl+n")
+        assert (shown, deployed.calls) == ([run], [])
+        app.sessions.clear()
+        await run.ended()
+
+
 async def test_editing_opens_on_the_settings_that_can_change(monkeypatch, tmp_path):
     app, setup = wizard(monkeypatch, tmp_path)
     network = api.load("fabric-two-clusters")

@@ -29,8 +29,7 @@ def summarize_section(draft: Draft, section: str) -> str:
             return describe_ledger(draft)
         case "gateway":
             name = name_gateway(draft.gateway, draft.get(("gateway", "edition")))
-            ranges = ", ".join(map(str, draft.find_answer(("exposure", "source_ranges")) or ()))
-            return name if draft.gateway == "none" else f"{name}, {_ACCESS.get(draft.reach, f'open only to {ranges}')}"
+            return name if draft.gateway == "none" else f"{name}, {_describe_access(draft)}"
         case "services":
             text = ", ".join(_list_options(draft))
             return text if text.startswith(("external-dns", "bevel-tui")) else text[:1].upper() + text[1:]
@@ -60,6 +59,13 @@ def describe_version_status(draft: Draft) -> tuple[str, str]:
     if not is_tried and draft.platform in TESTED_VERSIONS and version == new_settings(draft).get("version"):
         return "info", f"Recommended. Last tested with {TESTED_VERSIONS[draft.platform][-1]}"
     return "ok" if is_tried else "warning", sentence
+
+
+def _describe_access(draft: Draft) -> str:
+    if draft.reach == "everyone" and PLATFORMS[draft.platform].can_restrict_rpc:
+        return "anyone can read and send transactions"
+    ranges = ", ".join(map(str, draft.find_answer(("exposure", "source_ranges")) or ()))
+    return _ACCESS.get(draft.reach, f"open only to {ranges}")
 
 
 def _list_options(draft: Draft) -> list[str]:

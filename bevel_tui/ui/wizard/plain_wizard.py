@@ -403,7 +403,7 @@ class PlainWizard:
             return None
         path = self._save_preset()
         command = setup.command() + (" --sandbox" if self._sandbox else "")
-        self.ask.write_line(f"Saved {path}. To deploy it later:")
+        self.ask.write_line(f"Saved {path}. {'Equivalent command' if way == 'deploy' else 'To deploy it later'}:")
         self.ask.write_line(f"  {command}")
         return WizardOutcome("deploy" if way == "deploy" else "saved", path, self._sandbox)
 
@@ -481,7 +481,7 @@ def _label_start_option(way: str) -> str:
 def _describe_context(row: SurveyRow) -> str:
     if row.state != "reachable":
         return f"{row.context}: {row.cause or row.state}"
-    facts = [row.version, "simulated" if row.simulated else row.provider or ""]
+    facts = [(row.version or "").removesuffix("+simulated"), "simulated" if row.simulated else row.provider or ""]
     if row.nodes is not None:
         facts.append(f"{row.ready_nodes} of {row.nodes} nodes ready")
     facts += [problem.cause for problem in row.problems]

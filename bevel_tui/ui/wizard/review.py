@@ -52,7 +52,7 @@ from bevel_tui.views.text_width import Canvas
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.plan_diff import Preview
-    from bevel_tui.ui.deployment.session import RunHost
+    from bevel_tui.ui.deployment.session import RunHost, Session
 
 #: The minimum width for showing a preset with its comments
 _MIN_WIDTH_FOR_COMMENTS = 120
@@ -388,6 +388,11 @@ class ReviewScreen(StepScreen):
         if self.setup.hooks.deploy is None:
             self.notify(f"Save the preset and run: {self.setup.command()}", title="Deploy")
             return
+        active_run = self._find_active_run()
+        if active_run is not None:
+            self.notify("Another run is still changing this network. You can deploy when it has finished.")
+            cast("RunHost", self.app).show_run(active_run)
+            return
         self._update_forecast()
         self._compare_if_running()
         self.setup.consent = ()
@@ -408,6 +413,14 @@ class ReviewScreen(StepScreen):
             self._confirm_deployment()
         else:
             self._start_deployment()
+
+    def _find_active_run(self) -> Session | None:
+        for run in cast("RunHost", self.app).sessions:
+            if not run.running or run.deployment is None or run.deployment.check:
+                continue
+            if run.network == self.draft.get(("name",)) and run.deployment.options.kubeconfig == self.setup.kubeconfig:
+                return run
+        return None
 
     def _ask_consent(self, names: tuple[str, ...]) -> None:
         """Have the user type the names of what the deployment will destroy, which also confirms the deployment."""

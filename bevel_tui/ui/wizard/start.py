@@ -440,7 +440,9 @@ class StartScreen(BaseScreen):
         """Return a warning that quitting stops the simulated clusters, or None if they have not been used."""
         if self.setup.sandbox is None or not self._sessions:
             return None
-        preset = quoted(self.setup.saved) if self.setup.saved is not None else "FILE"
+        if self.setup.saved is None:
+            return "The simulated clusters will stop when you quit."
+        preset = quoted(self.setup.saved)
         return (
             "The simulated clusters will stop when you quit. "
             f"To start a sandbox that keeps running, run this in another terminal:\n  bevel-tui sandbox up --preset {preset}"
