@@ -176,9 +176,9 @@ def test_a_removal_waits_for_what_was_installed_later() -> None:
 def test_records_that_the_sandbox_does_not_create_name_the_fault() -> None:
     events = Story().healthy_start
     view, now = RunView.of(events), events[-1].time
-    assert "sandbox should create" in "".join(plain(draw_action_items(view, Canvas(100), now)))
+    assert "sandbox is creating" in "".join(plain(draw_action_items(view, Canvas(100), now)))
     late = "".join(plain(draw_action_items(view, Canvas(100), now + 60)))
-    assert "record-missing" in late and "should create" not in late
+    assert "record-missing" in late and "is creating" not in late
 
 
 @pytest.mark.parametrize("simulated", [(), ("east",)])

@@ -35,7 +35,7 @@ from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views.deployment import run_panels, run_problems
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
-from bevel_tui.views.deployment.run_problems import list_open_domains, write_sandbox_update
+from bevel_tui.views.deployment.run_problems import is_sandbox_creating_records, list_open_domains, write_sandbox_update
 from bevel_tui.views.deployment.run_progress import draw_past_result, draw_progress
 from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.endpoint_commands import call
@@ -217,17 +217,18 @@ class DeployScreen(BaseScreen):
         else:
             self._draw_network(len(lines) + needed_lines)
         has_dns_responses = any(domain.servers for domain in view.list_awaited_domains())  # the hint depends on this
-        footer_state = (has_dns_responses, *(self.check_action(action, ()) for action in _RUN_ACTIONS))
+        needs_records = bool(view.list_awaited_domains()) and not is_sandbox_creating_records(view, current_time)
+        footer_state = (has_dns_responses, needs_records, *(self.check_action(action, ()) for action in _RUN_ACTIONS))
         if footer_state != self._footer_state:  # redrawing the footer is slow, so only do it on a change
             self._footer_state = footer_state
             self.refresh_bindings()
-            self._update_hint()
+            self._update_hint(needs_records=needs_records)
 
-    def _update_hint(self) -> None:
+    def _update_hint(self, *, needs_records: bool) -> None:
         """Update the hint line to suggest the next key to press, if the run needs the user to act."""
         view = self.session.view
         templates = {"retry": "Fix the cause, then press {} to retry."}
-        if view.list_awaited_domains():
+        if needs_records:
             templates["copy"] = "Press {} to copy the records, optionally in your DNS provider's format."
             if write_sandbox_update(view):
                 templates["copy"] = "Press {} for a command that sets the records in the sandbox."

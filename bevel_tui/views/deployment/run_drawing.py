@@ -162,6 +162,9 @@ def _describe_gateway(cluster: ClusterProgress, steps: Sequence[StepView], state
 def _describe_dns(cluster: ClusterProgress, state: str) -> Phase:
     awaited = [domain.waiting for domain in cluster.domains.values() if domain.waiting and domain.ready is None]
     if state == "running" and awaited:
+        is_automatic = cluster.simulated or all(domain.mode != "manual" for domain in awaited)
+        if is_automatic and not list_wrong_records(awaited):
+            return Phase(DNS, state, "awaiting records")
         return Phase(DNS, "warning", "has wrong records" if list_wrong_records(awaited) else "needs records")
     return Phase(DNS, state, ", ".join(f"*.{domain}" for domain in cluster.domains))
 

@@ -85,7 +85,9 @@ def _list_addresses(view: RunView, canvas: Canvas) -> list[Line]:
 def _draw_example(example: str, canvas: Canvas) -> list[Line]:
     """Draw the example command if the terminal is large enough. The user can copy it even if it is not shown."""
     has_room = canvas.height > TALL and all(len(part) + 4 <= canvas.width for part in example.split())
-    return [(), *command(canvas, example, indent=0)] if example and has_room else []
+    return (
+        [(), (("To test the connection:", "dim"),), *command(canvas, example, indent=0)] if example and has_room else []
+    )
 
 
 def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool = False) -> list[Line]:

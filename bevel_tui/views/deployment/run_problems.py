@@ -25,7 +25,7 @@ from bevel_tui.views.time_formats import duration
 _CREATORS = {
     "external-dns": "external-dns is creating",
     "rfc2136": "bevel-tui is sending",
-    "sandbox": "The sandbox should create",
+    "sandbox": "The sandbox is creating",
 }
 #: seconds within which a sandbox creates the records, unless a fault prevents it
 _SANDBOX_DELAY = 15.0
@@ -175,6 +175,14 @@ def write_sandbox_update(view: RunView) -> str:
         for change in record_formats.get_changes(each)
     ]
     return f"nsupdate <<'END'\nserver {host} {port}\n{record_formats.render_changes(changes, 'nsupdate')}\nEND"
+
+
+def is_sandbox_creating_records(view: RunView, now: float) -> bool:
+    """Return whether the sandbox is still expected to create all awaited records, so the user has nothing to do."""
+    domains = view.list_awaited_domains()
+    steps = [view.steps[domain.step] for domain in domains if domain.step in view.steps]
+    is_in_time = all(step.elapsed(now) <= _SANDBOX_DELAY for step in steps)
+    return is_in_time and all(_is_created_by_sandbox(view, domain) for domain in domains)
 
 
 def _is_created_by_sandbox(view: RunView, domain: DnsWaiting) -> bool:
