@@ -34,19 +34,21 @@ def command(
     """
     from bevel_tui.cli.output import status
     from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.views.network_state import evaluate_networks, list_unfinished
     from bevel_tui.views.one_network import select_network
     from bevel_tui.views.overview import overview
 
     snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks)
     snapshot, diagnosis = select_network(snapshot, api.diagnose(snapshot, kubeconfig=kubeconfig), network)
-    network_overview = overview(snapshot, diagnosis)
     if output == "json":
-        sys.stdout.write(status.to_json(network_overview, diagnosis, snapshot) + "\n")
+        sys.stdout.write(status.to_json(overview(snapshot, diagnosis), diagnosis, snapshot) + "\n")
     else:
         if diagnosis.findings:
             from bevel_tui.views.local_findings import add_node_names  # skip this import for a healthy network
 
             diagnosis = add_node_names(diagnosis, snapshot)
+        unfinished = list_unfinished(evaluate_networks(snapshot, diagnosis))
+        network_overview = overview(snapshot, diagnosis, unfinished=unfinished)
         printer = results(colour=color)
         status.text(printer, network_overview, diagnosis, snapshot, kubeconfig=kubeconfig, wide=output == "wide")
     return exit_code(snapshot, diagnosis)
