@@ -146,7 +146,8 @@ async def _show_losses(network: Network, run_options: api.RunOptions) -> api.Run
     for line in preview.notes:
         TextStream(sys.stderr).line(line, hang=2)
     for effect in sorted(preview.effects, key=lambda effect: (not effect.is_loss, effect.kind == "note")):
-        TextStream(sys.stderr).line(f"  {format_effect(effect)}", hang=4)
+        if effect.is_loss or effect.code != "data-deleted":  # the list above covers what a deployment can recreate
+            TextStream(sys.stderr).line(f"  {format_effect(effect)}", hang=4)
     return replace(run_options, shown=preview.shown)
 
 

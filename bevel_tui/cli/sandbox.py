@@ -89,8 +89,8 @@ def up(
         parse_imitation(imitation, contexts)
 
     def ready(kubeconfig: Path) -> None:
-        sys.stdout.write(f"{kubeconfig}\n")
-        sys.stdout.flush()
+        if not (sys.stdout.isatty() and sys.stderr.isatty()):  # scripts read the path from the first line
+            click.echo(kubeconfig)
         deploy = f"bevel-tui deploy --preset {quoted(preset)}" if preset else "bevel-tui"  # the wizard
         print_text(
             f"The sandbox is running with {plural(len(contexts), 'context')}: {', '.join(map(quoted, contexts))}. Press Ctrl+C to stop.\n"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.own_preset import read_verb
@@ -18,6 +19,8 @@ def is_lost_organization(finding: Finding) -> bool:
 
 def name_subject(finding: Finding) -> str:
     """Return what a finding is about, such as ``Pod peer0-0``."""
+    if connection := name_connection(finding.name):
+        return connection[0].upper() + connection[1:]
     return "Lost organization" if is_lost_organization(finding) else f"{finding.kind} {finding.name}"
 
 

@@ -127,9 +127,12 @@ def _after_failure(finished: RunFinished, options: _Options, *, records_missing:
         show_records = f"bevel-tui dns{preset}{kubeconfig}"
         yield NextStep("Show the DNS records to create, in your provider's format", show_records)
     elif finished.outcome != "interrupted":  # the user knows why an interrupted run ended
-        yield NextStep("Find the cause", f"bevel-tui diagnose{preset}{kubeconfig}")
+        yield NextStep("See the causes, and whether the ledger works", f"bevel-tui diagnose{preset}{kubeconfig}")
     if preset:
-        yield NextStep("Continue where this run stopped", f"bevel-tui deploy{preset}{kubeconfig}")
+        purpose = "Continue where this run stopped"
+        if finished.was_deployed and finished.outcome == "failed":
+            purpose = "Fix the cause or undo the change in the preset, then continue"
+        yield NextStep(purpose, f"bevel-tui deploy{preset}{kubeconfig}")
     elif running and not refused(finished):  # the answers are stored in the clusters
         yield NextStep("Continue where this run stopped", f"bevel-tui deploy{running}")
 

@@ -25,6 +25,7 @@ from bevel_tui.plan.observed.stored_records import (
     read_facts,
 )
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.spelling_suggestions import find_nearest
 
@@ -121,7 +122,7 @@ def _describe_several_networks(networks: Sequence[FoundNetwork]) -> BevelError:
     if len(set(names)) == 1:
         remedy = f"Select one by its context, for example: --context {quoted(networks[0].contexts[0])}"
     details = tuple(
-        f"{network.name} ({network.state}) in context {', '.join(network.contexts)}" for network in networks
+        f"{network.name} ({network.state}) in context {join_names(network.contexts)}" for network in networks
     )
     return BevelError(
         Code.USAGE, f"There are {len(names)} networks: {', '.join(names)}.", details=details, remedy=remedy

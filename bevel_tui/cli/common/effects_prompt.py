@@ -33,6 +33,8 @@ async def confirm_effects(
         printer = TextStream(sys.stderr)
         printer.line(f"Comparing network {network.name} with the clusters...")
         preview = await api.preview(network, options)
+        if preview.changes:
+            printer.line("If you continue:")
         for line in list_effect_lines(preview):
             printer.line(f"  {line}")
         for change in preview.changes:

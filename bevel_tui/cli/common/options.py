@@ -14,6 +14,7 @@ import click
 from click.shell_completion import CompletionItem
 
 from bevel_tui.records.errors import Code
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
@@ -326,7 +327,8 @@ def _accept_network(ctx: click.Context, deployed: DeployedNetwork) -> None:
     if "yes" in ctx.params:  # the command changes clusters
         require_complete_records(deployed, ctx.params.get("kubeconfig"), has_operator=has_operator)
         state = "running" if found.state == "running" else "stopped"
-        _write_note(f"Found the {state} network {found.name} in context {', '.join(found.contexts)}.")
+        noun = "contexts" if len(found.contexts) > 1 else "context"
+        _write_note(f"Found the {state} network {found.name} in {noun} {join_names(found.contexts)}.")
         unfinished = describe_unfinished(deployed) if ctx.info_name == "deploy" else ""
         if unfinished:
             _write_note(unfinished)

@@ -112,7 +112,9 @@ def _print_simulation(printer: TextStream, view: RunView) -> None:
 def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -> None:
     for problem in list_run_problems(view):
         printer.line("")
-        printer.problem(problem)
+        # The events of a failed pull only repeat its cause, unlike the log of a failed container.
+        is_explained = problem.is_final and problem.code.startswith("POD-IMG")
+        printer.problem(problem, evidence=not is_explained)
     if view.steps and finished.outcome not in ("ok", "unreachable") and not refused(finished):
         printer.start_section(("Steps", "bold"), "   ", *count_steps(view.steps.values(), has_ended=True))
     _print_missing_records(printer, view)

@@ -26,7 +26,8 @@ def list_removals(proposal: Proposal) -> list[Notice]:
 
 def describe_removal(cluster: str, context: str, parts: str) -> Notice:
     """Return the notice that lists what will be deleted in one cluster."""
-    return Notice(cluster=cluster, code=REMOVAL_LISTED, text=f"To delete in {cluster} (context {context}): {parts}.")
+    place = cluster if cluster == context else f"{cluster} (context {context})"
+    return Notice(cluster=cluster, code=REMOVAL_LISTED, text=f"To delete in {place}: {parts}.")
 
 
 def _list_parts(proposal: Proposal, cluster: str) -> Iterator[str]:
