@@ -95,7 +95,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.steps("up", "1", "plus")
         await ann.types("insurer")
         await ann.presses("ctrl+n")
-        await ann.expect_screen("changes", "+ channel claims", "+ organization insurer")
+        await ann.expect_screen("changes", "channel claims is created", "insurer joins")
         await ann.presses("ctrl+n")
         await ann.expect_screen("changes-asked", "insurer/insurer-ca is added")
         assert "handoff" not in picture(app)
@@ -119,7 +119,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         ]
         assert {backup.organization for backup in backups} == {"supplychain", "carrier", "insurer"}
         await ann.steps("escape", "m", "U")
-        await ann.expect_screen("restore-asked", "private key")
+        await ann.expect_screen("restore-asked", "Private key")
         await ann.steps("enter", "enter", "enter", "enter")
         await ann.waits_for_task()
         await ann.presses("escape")
