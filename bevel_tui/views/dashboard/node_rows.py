@@ -92,11 +92,11 @@ def list_node_rows(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis)
     return sorted(rows, key=lambda row: {"failed": 0, "warning": 1}.get(row.condition.state, 2))
 
 
-def count_nodes(nodes: Sequence[NodeRow]) -> str:
+def count_nodes(nodes: Sequence[NodeRow], label: str = "nodes") -> str:
     """Summarize the nodes as, for example, ``5/6 nodes · block 4,312``. Return an empty string if there are none."""
     if not nodes:
         return ""
-    working = f"{sum(node.condition.state == 'ok' for node in nodes)}/{len(nodes)} nodes"
+    working = f"{sum(node.condition.state == 'ok' for node in nodes)}/{len(nodes)} {label}"
     heights = [node.height for node in nodes if node.height is not None]
     return f"{working} · block {max(heights):,}" if heights else working
 
