@@ -22,6 +22,7 @@ from bevel_tui.plan.decide import (
     shared_gateways,
 )
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
+from bevel_tui.plan.decide.dropped_nodes import warn_about_dropped_nodes
 from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.gateway_startup import correct_stuck_gateways
 from bevel_tui.plan.decide.joined_validators import list_replaced_validators
@@ -128,6 +129,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
     present = removals.select_present(proposal, proposal.removals.steps, purge=True)
     proposal = replace(proposal, effects=(*proposal.effects, *list_unverified_removals(proposal, present)))
     proposal = replace(proposal, effects=(*proposal.effects, *list_replaced_validators(proposal)))
+    proposal = replace(proposal, effects=(*proposal.effects, *warn_about_dropped_nodes(proposal, present)))
     effects = [
         *network_state.list_state_effects(proposal),
         Effect(action="use-data", steps=tuple(step.id for step in proposal.plan.steps)),

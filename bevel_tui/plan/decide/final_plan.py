@@ -22,6 +22,7 @@ from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.plan.decide import auto_domains, cluster_rules, lost_keys
 from bevel_tui.plan.decide.destructive_changes import list_moved, starts_new_ledger
+from bevel_tui.plan.decide.dropped_nodes import find_uninstalled_nodes
 from bevel_tui.plan.decide.lost_volumes import list_lost_channels
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps, list_added_steps
 from bevel_tui.plan.decide.other_networks import find_other_networks
@@ -205,6 +206,8 @@ def _plan_existing_network(proposal: Proposal, recorded_state: RecordedState) ->
         read_height = partial(running.answer, ChainHeight(recorded_state.deployed, former_steps))
         recorded_state = recorded_state.observe(proposal.network, running.time, running.get_if_connected, read_height)
         recorded_state = replace(recorded_state, leaving=_find_leaving_signers(proposal, recorded_state, former_steps))
+        uninstalled = find_uninstalled_nodes(proposal, recorded_state, former_steps)
+        recorded_state = replace(recorded_state, uninstalled=uninstalled)
         proposal, recorded_state = _add_ledger_lists(proposal, recorded_state, former_steps)
     proposal = replace(
         proposal,

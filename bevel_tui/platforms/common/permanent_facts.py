@@ -65,6 +65,8 @@ class PermanentFacts:
     completed: Network | None = None
     #: organizations that leave in this run and sign their own removal, each with its cluster; not stored
     leaving: tuple[tuple[Organization, Cluster], ...] = field(default=(), compare=False)
+    #: the (organization, release) pairs that leave in this run, but are not installed and so cannot vote; not stored
+    uninstalled: frozenset[tuple[str, str]] = field(default=frozenset(), compare=False)
     #: the lists that the ledger reported in this run; not stored. The records are used for any list that is missing
     #: here
     listed: LedgerLists = field(default_factory=LedgerLists, compare=False)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from functools import partial
 
 from bevel_tui.platforms.common.membership import Member, Membership, list_nodes
@@ -22,11 +23,12 @@ VALIDATORS = "validators"
 #: any node can be voted in as a validator
 ROLES = ("validator", "member")
 VOTE_OUT_FIRST = "set its validators to 0 and deploy first, so that they are voted out while still running"
+_RESUME_FIRST = "first deploy the previous preset, because a vote needs new blocks"
 _ADVICE = "first vote out the validators that were voted in manually, or keep more nodes"
 
 
 def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-    """Yield two sets of validators: those that vote on a removal, and those that create blocks afterwards."""
+    """Yield the validators that vote on a removal, and those that create blocks afterwards."""
     if recorded_state.applied.platform.joins_chain:
         yield _describe_joined_validators(read_settings(recorded_state.applied).consensus)
         return
@@ -35,7 +37,8 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
     voters = tuple(list_voters(recorded_state, staying))
     if first not in staying or not voters:  # without the founder, the ledger starts from scratch
         return
-    yield Membership(
+    count_needed = partial(quorum, consensus=read_settings(recorded_state.founding).consensus)
+    electorate = Membership(
         service="the ledger",
         role="validator",
         members=voters,
@@ -48,8 +51,16 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
         code="too-few-voters",
         consent=VALIDATORS,
     )
+    yield electorate
+    # An interrupted run may already have voted the uninstalled validators out.
+    if recorded_state.is_complete and any(voter.node in recorded_state.uninstalled for voter in voters):
+        # Votes are cast in blocks, which the other validators must create without them.
+        producers = tuple(
+            Member(*voter.node) if voter.node in recorded_state.uninstalled else voter for voter in voters
+        )
+        needed = count_needed(len(producers))
+        yield replace(electorate, members=producers, needed=needed, count_needed=count_needed, advice=_RESUME_FIRST)
     nodes = list_nodes(wanted, "validator")
-    count_needed = partial(quorum, consensus=read_settings(recorded_state.founding).consensus)
     yield Membership(
         service="the ledger",
         role="validator",

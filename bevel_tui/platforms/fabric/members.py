@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from dataclasses import replace
 
 from bevel_tui.platforms.common.membership import Member, Membership
@@ -20,6 +20,7 @@ from bevel_tui.records.network import Network, Organization
 
 ROLES = ("orderer",)
 _ADVICE = "first reduce the number of orderers in the organization that is leaving, then deploy"
+_RESUME_FIRST = "first deploy the previous preset, because orderers must be running to vote on their removal"
 
 
 def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
@@ -31,7 +32,8 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
     if not has_system_channel(wanted):
         updated_channels |= list_channels_to_read(recorded_state, planned, wanted)
     for channel in (channel.name for channel in channels(wanted) if channel.name in facts.participants):
-        before = _list_consenters(facts, channel, signers)
+        before = _list_consenters(facts, channel, signers, recorded_state.uninstalled)
+        has_uninstalled = any(member.node in recorded_state.uninstalled for member in before)
         after = _list_consenters(planned, channel, set())
         membership = Membership(
             service=f"channel {channel}",
@@ -42,7 +44,7 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
             count_needed=count_majority,
             readers=_list_readers(recorded_state.applied, channel),
             has_updates=channel in updated_channels,
-            advice=_ADVICE,
+            advice=_RESUME_FIRST if has_uninstalled else _ADVICE,
             keeps_departed_members=False,
             code="too-few-consenters",
             subject=channel,
@@ -67,9 +69,15 @@ def _list_updated_channels(planned: ChannelHistory, planner: UpdatePlanner) -> s
     return open_channels | {unsigned.update.channel for unsigned in planner.unsigned if unsigned.update.joins}
 
 
-def _list_consenters(ledger: ChannelHistory, channel: str, running: set[str]) -> tuple[Member, ...]:
-    consenters = (consenter.partition("/") for consenter in ledger.list_consenters(channel))
-    return tuple(Member(owner, name, runs_until_removed=owner in running) for owner, _, name in consenters)
+def _list_consenters(
+    ledger: ChannelHistory, channel: str, running: set[str], uninstalled: Container[tuple[str, str]] = ()
+) -> tuple[Member, ...]:
+    members = []
+    for consenter in ledger.list_consenters(channel):
+        owner, _, name = consenter.partition("/")
+        is_running = owner in running and (owner, name) not in uninstalled
+        members.append(Member(owner, name, runs_until_removed=is_running))
+    return tuple(members)
 
 
 def find_key(
