@@ -57,7 +57,10 @@ def describe_version_status(draft: Draft) -> tuple[str, str]:
         return "warning", f"Security advisories; fixed in {read_current(draft.platform)}"
     is_tried, sentence = describe_test_status(draft.platform, version)
     if not is_tried and draft.platform in TESTED_VERSIONS and version == new_settings(draft).get("version"):
-        return "info", f"Recommended. Last tested with {TESTED_VERSIONS[draft.platform][-1]}"
+        tested = TESTED_VERSIONS[draft.platform][-1]
+        if find_advisories(draft.platform, tested):
+            return "info", f"Adds security fixes to the tested {tested}"
+        return "info", f"Recommended. Last tested with {tested}"
     return "ok" if is_tried else "warning", sentence
 
 
@@ -74,7 +77,9 @@ def _list_options(draft: Draft) -> list[str]:
         options.append("hostnames from the gateway's address")
     elif draft.gateway != "none" and not draft.by_address:
         mode = str(draft.get(("dns", "mode")) or "manual")
-        options.append(_DNS.get(mode, f"DNS by {mode}"))
+        rows = map(draft.facts, range(len(draft.clusters)))
+        is_automatic = mode == "manual" and all(row and (row.simulated or row.is_planned) for row in rows)
+        options.append("DNS is set up for you" if is_automatic else _DNS.get(mode, f"DNS by {mode}"))
     size = draft.get(("pods", "size"))
     if size:
         options.append(f"{size} size")
