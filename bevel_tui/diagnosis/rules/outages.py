@@ -6,7 +6,7 @@ These cover ledger outages, and failures along the request path that do not show
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
 
@@ -327,12 +327,12 @@ def _describe_partition(health: Health) -> str:
     return f"{describe_split(health)}, so {join_names(health.blocked or ['some clients'], most=3)} cannot send transactions"
 
 
-def _advise_on_partition(nodes: Sequence[NodeState], *, failed_stages: Container[str]) -> str:
+def _advise_on_partition(nodes: Sequence[NodeState], *, failed_stages: Collection[str]) -> str:
     ports = ", ".join(map(str, sorted({endpoint.port for state in nodes for endpoint in state.endpoints} - {80})))
     remedy = (
         f"Pods in each cluster must be able to reach the other cluster's gateway{f' (TCP {ports})' if ports else ''}."
     )
-    if "connection" in failed_stages:
+    if "connection" in failed_stages or not failed_stages:
         remedy = f"Check the firewalls, security groups and routes between these clusters. {remedy}"
     elif "answer" in failed_stages:
         remedy += (

@@ -13,6 +13,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
 from bevel_tui.ui.widgets.dialog import CLOSE, NOT_NOW, DialogButton, ask_minutes, show_choice_dialog, show_waiting
+from bevel_tui.views import text_width
 from bevel_tui.views.dashboard.network_list import RENEWABLE
 from bevel_tui.views.own_preset import read_verb, shorten_command
 from bevel_tui.views.state_labels import clean
@@ -25,6 +26,8 @@ if TYPE_CHECKING:
 
 #: Commands in remedies that `NetworkActions` implements as methods of the same name
 _MANAGED_VERBS = frozenset({"renew", "restore", "close"})
+#: The width of a dialog's text, leaving room for a scroll bar
+_TEXT_WIDTH = 68
 
 _NO_ACTIVE_RUN = """\
 No run is active in this terminal.
@@ -141,10 +144,15 @@ def _preview_and_confirm(screen: Screen[None], source: SnapshotSource, about: Su
         _confirm_action(screen, source, about, action)
 
 
+def _wrap_command(command: str) -> str:
+    lines = text_width.command(text_width.Canvas(_TEXT_WIDTH), command)
+    return "\n".join("".join(text for text, _ in line) for line in lines)
+
+
 def _show_objection(screen: Screen[None], action: Action) -> None:
     text = clean(action.objection)
     if action.kind != "retry-release":  # unlike kubectl and Helm, `deploy` would refuse as well
-        text += f"\n\nTo do it anyway, run:\n  {clean(shorten_command(action.command))}"
+        text += f"\n\nTo do it anyway, run:\n{_wrap_command(shorten_command(action.command))}"
     show_choice_dialog(screen.app, "This repair is not safe now", text, CLOSE)
 
 
@@ -163,7 +171,7 @@ def _confirm_action(
     text = "\n\n".join(filter(None, (clean(action.effect), "\n".join(map(clean, effects)))))
     command = shorten_command(action.command)
     if command:
-        text += "\n\nEquivalent command:\n  " + clean(command)
+        text += "\n\nEquivalent command:\n" + _wrap_command(command)
     show_choice_dialog(screen.app, clean(action.title), text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
 
 
