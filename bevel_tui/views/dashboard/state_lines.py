@@ -24,7 +24,8 @@ def draw_states(
     lines: list[Line] = []
     for name, state in states.items():
         own_nodes = [node for node in nodes if node.organization.place.network == name]
-        note = f"{menu_key} {RESUME.label}" if menu_key and state.action == RESUME else count_nodes(own_nodes)
+        label = "nodes" if all(node.condition.state == "ok" for node in own_nodes) else "healthy"
+        note = f"{menu_key} {RESUME.label}" if menu_key and state.action == RESUME else count_nodes(own_nodes, label)
         lines += _draw_state(state, f"{name}: " if len(states) > 1 else "", note, canvas)
     return lines
 
