@@ -32,9 +32,10 @@ def command(ctx: click.Context, /) -> None:
 
 def _print_groups() -> None:
     """Print an overview that fits a terminal of 80 by 24."""
-    _print_group("Recommended", shipped.RECOMMENDED)
-    _print_group("For special purposes", shipped.SPECIALIZED)
-    _print_group("Older setups", shipped.SUPERSEDED)
+    groups = shipped.read_groups()
+    _print_group("Recommended", groups.recommended)
+    _print_group("For special purposes", groups.specialized)
+    _print_group("Older setups", groups.superseded)
     click.secho("Other ledgers", bold=True)
     _print_wrapped("  ", ", ".join(shipped.list_other_ledgers()))
     click.echo("\nTry one:   bevel-tui deploy --preset besu-haproxy --sandbox")

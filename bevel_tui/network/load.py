@@ -194,7 +194,7 @@ def _suggest_presets(path: Path) -> str:
     close = spelling_suggestions.find_nearest(stem, [name for name, file in files.items() if file != path])
     if close:
         return f"Did you mean {printable(str(files[close]), 200)}?"
-    of_ledger = (name for name in shipped.RECOMMENDED if name.startswith(f"{stem}-"))
+    of_ledger = (name for name in shipped.read_groups().recommended if name.startswith(f"{stem}-"))
     close = next(of_ledger, None) or spelling_suggestions.find_nearest(stem, shipped.names())
     if close:
         return f"Did you mean {close}?"

@@ -12,29 +12,25 @@ from __future__ import annotations
 from importlib import resources
 from importlib.resources.abc import Traversable
 from pathlib import Path
+from typing import NamedTuple
 
 #: comment that marks a line which earlier versions did not ship
 _MARK = "# for new networks"
 
-#: the presets to start with, each with what it is good for
-RECOMMENDED = {
-    "besu-haproxy": "Besu (Ethereum): two organizations in two clusters",
-    "besu-one-cluster": "Besu in one cluster, without a gateway or DNS",
-    "fabric-two-clusters": "Fabric: two organizations in two clusters",
-    "fabric-one-cluster": "Fabric: two organizations in one cluster",
-}
-#: the presets that show one feature
-SPECIALIZED = {
-    "besu-consortium": "Three clusters; survives the loss of any one",
-    "fabric-chaincode": "A chaincode that runs as a server",
-    "fabric-multi-orderer": "Orderers in both organizations",
-    "fabric-test-network": "Org1MSP and Org2MSP, for fabric-samples",
-}
-#: the presets that a recommended one replaces for new networks
-SUPERSEDED = {
-    "besu-two-clusters": "Like besu-haproxy, but with Emissary-ingress",
-    "fabric-two-two": "Fabric 2.2, with a system channel",
-}
+
+class PresetGroups(NamedTuple):
+    """The groups in shipped.toml. Each maps a preset's name to its summary."""
+
+    recommended: dict[str, str]
+    specialized: dict[str, str]
+    superseded: dict[str, str]
+
+
+def read_groups() -> PresetGroups:
+    """Return the groups in which the shipped presets are listed."""
+    import tomllib
+
+    return PresetGroups(**tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8")))
 
 
 def _list_files() -> dict[str, Traversable]:
@@ -53,12 +49,13 @@ def names() -> tuple[str, ...]:
 
 def rank_names() -> list[str]:
     """Return the names of all shipped presets, with the recommended ones first and the superseded ones last."""
-    return [*RECOMMENDED, *SPECIALIZED, *list_other_ledgers(), *SUPERSEDED]
+    groups = read_groups()
+    return [*groups.recommended, *groups.specialized, *list_other_ledgers(), *groups.superseded]
 
 
 def list_other_ledgers() -> list[str]:
     """Return the names of the presets for ledgers other than Besu and Fabric."""
-    return [name for name in names() if name not in RECOMMENDED | SPECIALIZED | SUPERSEDED]
+    return sorted(set(names()).difference(*read_groups()))
 
 
 def read(name: str) -> bytes | None:

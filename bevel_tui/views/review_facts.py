@@ -20,7 +20,6 @@ from bevel_tui.network.wizard.summary import describe_ledger, describe_version_s
 from bevel_tui.plan.footprint import Footprint, footprint
 from bevel_tui.plan.forecast import Forecast
 from bevel_tui.platforms.common.pod_roles import find_roles
-from bevel_tui.platforms.ethereum.consensus_limits import describe_cluster_loss
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.address_names import is_placeholder
@@ -139,8 +138,7 @@ def list_warnings(draft: Draft, forecast: Forecast, *, simulated: bool, is_surve
     state, trials = describe_version_status(draft)
     if state == "warning" and not simulated:
         warnings.append(f"{PLATFORMS[draft.platform].title}: {trials}")
-    # Besu's plan has its own note about the loss of a cluster
-    repeated = set(describe_cluster_loss(network)) if network.platform.type == "besu" else set()
+    repeated = PLATFORMS[network.platform.type].list_loss_notes(network)
     warnings += [note for note in forecast.plan.notes if note not in repeated]
     rows = {name: draft.facts(index) for index, name in enumerate(draft.list_names("clusters"))}
     wanted = {name: needs for name, needs in footprint(forecast.plan).items() if is_surveying or rows.get(name)}

@@ -101,6 +101,8 @@ class Platform(PlatformNaming):
     """Whether the platform is maintained upstream, and which version Bevel's charts deploy."""
     notice: str = ""
     """A note that is shown in every plan for this platform."""
+    list_loss_notes: Callable[[Network], Sequence[str]] = lambda network: ()
+    """Return the notes about losing a cluster that `list_notes` may include. The wizard's review has its own."""
     list_notes: Callable[[Network], Sequence[str]] = lambda network: ()
     """Returns the plan notes for a resolved network."""
     settings: type[PlatformSettings]

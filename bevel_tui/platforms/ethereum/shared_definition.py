@@ -32,6 +32,12 @@ NODE_VOLUMES = (
 ONLY_IN_NODE_VOLUMES = {"tessera": "private payloads that no other participant has"}
 
 
+def _list_loss_notes(network: Network) -> Sequence[str]:
+    from bevel_tui.platforms.ethereum.consensus_limits import describe_cluster_loss
+
+    return tuple(describe_cluster_loss(network))
+
+
 def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Service]:
     """Yield the network's services, each with the nodes that it requires.
 
@@ -50,6 +56,7 @@ def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Se
 describe_platform = partial(
     Platform,
     tried_on="real nodes and gateways",
+    list_loss_notes=_list_loss_notes,
     list_services=_list_services,
     steady_blocks=True,
     shell_question=("eth_blockNumber", "[]"),
