@@ -16,7 +16,18 @@ class Clock:
     def __init__(self, speed: float = 1.0) -> None:
         if not speed > 0:
             raise ValueError("speed must be positive")
-        self.speed = speed
+        self._speed = speed
+        self._offset = 0.0
+
+    @property
+    def speed(self) -> float:
+        """Simulated seconds per real second. Setting it needs a running event loop, and keeps the current time."""
+        return self._speed
+
+    @speed.setter
+    def speed(self, speed: float) -> None:
+        self._offset += asyncio.get_running_loop().time() * (self._speed - speed)
+        self._speed = speed
 
     async def sleep(self, seconds: float) -> None:
         """Sleep for the given number of simulated seconds."""
@@ -24,7 +35,7 @@ class Clock:
 
     def now(self) -> float:
         """Return the event loop's time in simulated seconds. Only differences between values are meaningful."""
-        return asyncio.get_running_loop().time() * self.speed
+        return asyncio.get_running_loop().time() * self.speed + self._offset
 
 
 def timestamp() -> str:
