@@ -71,7 +71,11 @@ async def test_releases_of_argo_cd_stay_with_it(tmp_path: Path) -> None:
         removed, warnings = await operator.destroy(purge=True)
         assert "member-supplychain-1" in removed
         assert not removed.keys() & {"genesis", "validator-1", "validator-2", "validator-3", "validator-4"}
-        (warning,) = warnings
+        loss, warning = warnings
+        assert loss == (
+            "the run permanently deletes PersistentVolumeClaim supplychain-bes/data-besu-node-member-supplychain-1-0 "
+            "and Secret supplychain-bes/besu-node-member-supplychain-1-keys in east"
+        )
         assert "Argo CD manages 5 releases in east/supplychain-bes. bevel-tui does not remove such releases." in warning
         assert "argocd app delete supplychain-bes-genesis supplychain-bes-validator-1 " in warning
         gone = changed(before, await versions(somebody))
