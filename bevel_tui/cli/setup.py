@@ -145,7 +145,7 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
         closing(results(), last.view, preset=setup.saved, report=last.report, steps=steps)
     if last.deployment is not None and last.deployment.rehearsal:
         results().line(
-            "The simulated clusters are gone. To use real ones, open your preset or draft in the wizard, and change Clusters."
+            "The simulated clusters are gone. To use real ones, run bevel-tui and select them in the Clusters step."
         )
 
 

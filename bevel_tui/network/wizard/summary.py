@@ -79,7 +79,7 @@ def _list_options(draft: Draft) -> list[str]:
         mode = str(draft.get(("dns", "mode")) or "manual")
         rows = map(draft.facts, range(len(draft.clusters)))
         is_automatic = mode == "manual" and all(row and (row.simulated or row.is_planned) for row in rows)
-        options.append("DNS is set up for you" if is_automatic else _DNS.get(mode, f"DNS by {mode}"))
+        options.append("automatic DNS in this trial" if is_automatic else _DNS.get(mode, f"DNS by {mode}"))
     size = draft.get(("pods", "size"))
     if size:
         options.append(f"{size} size")
