@@ -341,16 +341,23 @@ class Form(VerticalScroll, can_focus=False):
         """Show the given field groups, reusing the existing rows if the fields are of the same kinds as before."""
         async with self._rebuild_lock:
             self._groups = tuple(groups)
-            shape = self._compute_shape()
-            if shape == self._shown:
-                rows = iter(self.query(FieldRow))
-                for card, (title, fields) in zip(self.query(Card), self._group_into_cards(), strict=True):
-                    card.border_title = title
-                    for field in fields:
-                        next(rows).rebind(field)
+            if self._compute_shape() == self._shown:
+                self._rebind_rows()
             else:
                 await self._rebuild_rows()
         self.evaluate()
+
+    def _rebind_rows(self) -> None:
+        contents = self._group_into_cards()
+        fields = [field for _, card_fields in contents for field in card_fields]
+        cards = list(self.query(Card))
+        rows = list(self.query(FieldRow))
+        if (len(cards), len(rows)) != (len(contents), len(fields)):
+            return  # the screen is closing, and Textual removes the innermost widgets first
+        for card, (title, _) in zip(cards, contents, strict=True):
+            card.border_title = title
+        for row, field in zip(rows, fields, strict=True):
+            row.rebind(field)
 
     async def _rebuild_rows(self) -> None:
         self._shown = self._compute_shape()
