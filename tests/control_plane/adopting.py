@@ -99,6 +99,7 @@ async def _offered_elsewhere(somebody: Customer, network: Network, namespaces: S
     setup = Setup(kubeconfig=somebody.kubeconfig)
     async with BevelApp(StartScreen(setup, clusters=True)).run_test(size=(120, 40)) as pilot:
         ways = pilot.app.screen.query_one(OptionList)
+        await pilot.press("down")  # until a key is pressed, a refresh of the list moves the cursor to the top
         ways.highlighted = ways.get_option_index("import")
         await pilot.press("enter", "r")
         async with asyncio.timeout(120):

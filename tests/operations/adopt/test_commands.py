@@ -81,6 +81,7 @@ async def test_the_wizard_opens_one_of_several_networks(tmp_path: Path) -> None:
         app = BevelApp(StartScreen(setup, clusters=True))
         async with app.run_test(size=(120, 40)) as pilot:
             ways = app.screen.query_one(OptionList)
+            await pilot.press("down")  # until a key is pressed, a refresh of the list moves the cursor to the top
             ways.highlighted = ways.get_option_index("import")
             await pilot.press("enter", "r")
             async with asyncio.timeout(60):
