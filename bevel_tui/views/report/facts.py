@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import asdict
 from datetime import UTC, datetime
 
 from bevel_tui import __version__
@@ -15,6 +14,7 @@ from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.host_table import draw_reachability_summary, draw_table, list_check_problems
+from bevel_tui.views.report.stored_problems import dump_problem
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
@@ -91,10 +91,7 @@ def _describe_problems_and_failures(view: RunView, steps: list[StepView]) -> dic
 
 def _list_unresolved_problems(view: RunView) -> list[dict[str, object]]:
     """Return the unresolved problems of steps and checks, with one entry per cause."""
-    return [
-        {name: list(value) if isinstance(value, tuple) else value for name, value in asdict(problem).items()}
-        for problem in (*list_run_problems(view), *list_check_problems(view.checks))
-    ]
+    return [dump_problem(problem) for problem in (*list_run_problems(view), *list_check_problems(view.checks))]
 
 
 def _draw_network(view: RunView) -> list[Line]:

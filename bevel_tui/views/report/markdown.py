@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.problem import Problem
 from bevel_tui.views.problems import format_problem
+from bevel_tui.views.report.stored_problems import load_problem
 from bevel_tui.views.state_labels import clean, word
 from bevel_tui.views.time_formats import duration
 
@@ -87,7 +87,7 @@ def _write_head(report: JsonView) -> str:
 
 def _list_problems(report: JsonView) -> str:
     lines = []
-    for problem in (Problem(**fields) for fields in report.parts("problems")):
+    for problem in map(load_problem, report.parts("problems")):
         cause, *paragraphs = format_problem(problem, evidence=True).splitlines() or [""]
         lines.append(f"- **{problem.severity}** {text(problem.code)}: {text(cause)}")
         lines += [f"  - {text(paragraph.strip().removeprefix('- '))}" for paragraph in paragraphs]

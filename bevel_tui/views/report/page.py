@@ -13,6 +13,7 @@ from bevel_tui.records.objects import JsonView
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.problems import format_problem
 from bevel_tui.views.report.markdown import OUTCOMES, describe_domain, name_source
+from bevel_tui.views.report.stored_problems import load_problem
 from bevel_tui.views.state_labels import clean, plural, word
 from bevel_tui.views.tally import count_outcomes
 from bevel_tui.views.time_formats import duration
@@ -140,7 +141,7 @@ def _render_drawing(report: JsonView) -> str:
 
 def _render_problems(report: JsonView) -> str:
     """Render each unresolved problem with its cause and remedy. The evidence is collapsed."""
-    problems = [Problem(**fields) for fields in report["problems"]]
+    problems = [load_problem(fields) for fields in report["problems"]]
     title = "Problems" if any(problem.severity == "error" for problem in problems) else "Warnings"
     return f"<h2>{title} ({len(problems)})</h2>\n" + "\n".join(map(_render_problem_card, problems)) if problems else ""
 

@@ -26,6 +26,7 @@ from bevel_tui.records.events import (
     StepStarted,
 )
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.trace import Hop, HopAttempt, PathTrace
 from bevel_tui.views.report import facts, markdown, page, saved_runs
 from bevel_tui.views.state import RunView
 from tests.ui.runs import recording
@@ -223,6 +224,15 @@ def test_saved_beside_the_journal_for_its_owner_only(state: Path) -> None:
     ]
     assert (state / "r1" / "report.json").stat().st_mode & 0o077 == 0
     assert json.loads((state / "r1" / "report.json").read_text()) == saved_runs.of("r1")
+
+
+@pytest.mark.parametrize("form", saved_runs.NAMES)
+def test_failed_check_is_reported_with_its_trace(form: saved_runs.Form) -> None:
+    hop = Hop("address", "192.0.2.7:443", "failed", (HopAttempt("here", "192.0.2.7:443", "refused"),))
+    trace = PathTrace("peer.example.test", "west", "refused", (hop,), stops_at="address")
+    check = CheckResult(id="tcp-connect", cluster="west", target="peer", status="failed", summary="no", trace=trace)
+    view = RunView.of([*events()[:-1], CheckDone(step="c", result=check)])
+    assert hop.name in saved_runs.render(facts.of(view), form)
 
 
 def test_found_by_name_beginning_path_and_latest(state: Path) -> None:
