@@ -18,18 +18,20 @@ async def take_backup(
     kubeconfig: str | None = None,
     vault: str | None = None,
     on_failure: Callable[[str, BevelError], None] | None = None,
+    retired_contexts: Sequence[str] = (),
 ) -> tuple[Backup, ...]:
     """Read the keys, genesis and certificates of each managed organization. For volumes, see `save_volumes`.
 
     The result is not encrypted, so call `seal_backup` before you write it anywhere. `vault` is the address at which
-    this machine reaches HashiCorp Vault, if it differs from the preset's; ``none`` skips Vault.
+    this machine reaches HashiCorp Vault, if it differs from the preset's; ``none`` skips Vault. A cluster that the
+    network has left is only backed up if its context is in `retired_contexts`.
 
     If an organization cannot be backed up, `on_failure` is called with its name and the error, and the other backups
     are still returned. Raises BevelError if there is no `on_failure` or if every organization fails.
     """
     from bevel_tui.operations.backup.take_backups import take_backups
 
-    return await take_backups(network, kubeconfig, vault, on_failure)
+    return await take_backups(network, kubeconfig, vault, on_failure, retired_contexts)
 
 
 def seal_backup(backup: Backup, recipients: Iterable[str]) -> bytes:

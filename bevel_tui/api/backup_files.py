@@ -29,7 +29,7 @@ class BackupOptions:
     """Options for `write_backups`.
 
     `recipients` are the public keys to encrypt for, and `releases` selects the nodes whose volumes are saved. See
-    `take_backup` for `vault`.
+    `take_backup` for `vault` and `retired_contexts`.
     """
 
     recipients: Sequence[str]
@@ -38,6 +38,7 @@ class BackupOptions:
     releases: Sequence[str] = ()
     vault: str | None = None
     kubeconfig: str | None = None
+    retired_contexts: Sequence[str] = ()
 
 
 def read_recipients(keys_or_files: Sequence[str]) -> list[str]:
@@ -83,7 +84,13 @@ async def write_backups(
     def record_failure(_organization: str, error: BevelError) -> None:
         failures.append(error)
 
-    taking = steps.take_backup(network, kubeconfig=options.kubeconfig, vault=options.vault, on_failure=record_failure)
+    taking = steps.take_backup(
+        network,
+        kubeconfig=options.kubeconfig,
+        vault=options.vault,
+        on_failure=record_failure,
+        retired_contexts=options.retired_contexts,
+    )
     backups = await cancel.unless_stopped(taking)
     if backups is None:
         raise BevelError(Code.INTERRUPTED, "Stopped. Nothing was saved.", remedy="")

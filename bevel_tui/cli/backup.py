@@ -97,7 +97,13 @@ def command(
         question = f"Save the volumes of {place}? This stops {stopped_nodes}, a few at a time."
         confirm(question, yes=yes, details=tuple(map(str, pauses)))
     backup_options = BackupOptions(
-        recipients=keys, folder=folder, volumes=volumes, releases=releases, vault=vault, kubeconfig=kubeconfig
+        recipients=keys,
+        folder=folder,
+        volumes=volumes,
+        releases=releases,
+        vault=vault,
+        kubeconfig=kubeconfig,
+        retired_contexts=options.list_searched_contexts(),
     )
 
     async def back_up() -> None:

@@ -115,7 +115,7 @@ class MovingWorld(World):
         labels = {"statefulset.kubernetes.io/pod-name": name}
         self.put(context, pod, labels=labels, deletionTimestamp="2027-01-01T00:00:00Z")
 
-    def back_up(self, context="old", *, volumes=True, origins=True):
+    def back_up(self, context="old", *, volumes=True, origins=True, retired_contexts=()):
         """Back up cluster west. Without `origins`, the volumes are saved as by version 0.7.0."""
         proposal = self.propose(self.preset(context), "back-up")
         proposal = replace(proposal, running=replace(proposal.running, time=next(_SERIALS)))
@@ -124,7 +124,7 @@ class MovingWorld(World):
             if organization.cluster == "west":
                 view = proposal.namespace_of(organization)
                 saved = [_save_claim(KubeObject(claim), view, origins) for claim in view.claims if volumes]
-                backups.append(replace(select_backup(organization, proposal), volumes=tuple(saved)))
+                backups.append(replace(select_backup(organization, proposal, retired_contexts), volumes=tuple(saved)))
         return backups
 
     def restore_backups(self, backups, context="new", allowed=()):

@@ -217,7 +217,17 @@ def test_cleanup_keeps_what_the_new_cluster_has_lost(kind):
     world.move()
     world.forget("new", lambda ref: ref.kind == kind)
     assert list_consents(world.clean_up) == {"bank"}
-    assert [backup.organization for backup in world.back_up()] == ["bank"]
+    assert [backup.organization for backup in world.back_up(retired_contexts=["old"])] == ["bank"]
+
+
+@pytest.mark.parametrize("layout", ["whole-besu", "peer"])
+@pytest.mark.parametrize("named", [[], ["east"]])
+def test_a_backup_refuses_a_retired_cluster_that_was_not_named(layout, named):
+    world = deployed(layout)
+    world.move()
+    error = find_refusal(world.back_up, retired_contexts=named)
+    assert error.code is Code.DESTRUCTIVE
+    assert "bevel-tui backup pay --context old --as" in error.remedy
 
 
 @pytest.mark.parametrize("kind", ["Secret", CLAIM])

@@ -87,11 +87,16 @@ def find_deployed_network(
     return DeployedNetwork(network, networks[0], tuple(search.failures))
 
 
+def strip_cluster(option: str) -> str:
+    """Return the context in a --context value, which may have the form ``CLUSTER=CONTEXT``."""
+    return _CLUSTER.sub("", option)
+
+
 def _search(
     name: str | None, contexts: Sequence[str], kubeconfig: str | None, *, assigns_all: bool = False
 ) -> NetworkSearch:
-    assigned = [_CLUSTER.sub("", context) for context in contexts if assigns_all or _CLUSTER.match(context)]
-    return asyncio.run(find_networks(name, [_CLUSTER.sub("", context) for context in contexts], kubeconfig, assigned))
+    assigned = [strip_cluster(context) for context in contexts if assigns_all or _CLUSTER.match(context)]
+    return asyncio.run(find_networks(name, [strip_cluster(context) for context in contexts], kubeconfig, assigned))
 
 
 def refuse_unknown_name(name: str, contexts: Sequence[str], kubeconfig: str | None) -> None:

@@ -546,6 +546,15 @@ def get_context_options() -> tuple[str, ...]:
     return _get_option_values(_CONTEXTS)
 
 
+def list_searched_contexts() -> tuple[str, ...]:
+    """Return the contexts in which the user asked to look up the network by name. There are none with a preset file."""
+    from bevel_tui.cli.common.deployed_network import strip_cluster
+
+    if _FOUND not in click.get_current_context().meta:
+        return ()
+    return tuple(map(strip_cluster, get_context_options()))
+
+
 def get_namespace_options() -> tuple[str, ...]:
     """Return the current command's --namespace values. Without a preset, these are searched for networks."""
     return _get_option_values(_NAMESPACES)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 from functools import partial
 
@@ -21,6 +21,7 @@ async def take_backups(
     kubeconfig: str | None = None,
     vault: str | None = None,
     on_failure: Callable[[str, BevelError], None] | None = None,
+    retired_contexts: Collection[str] = (),
 ) -> tuple[Backup, ...]:
     """Return a backup of each managed organization. See `api.take_backup` for details."""
     saved: list[Backup] = []
@@ -31,7 +32,8 @@ async def take_backups(
             try:
                 if organization.cluster in unreachable:
                     raise unreachable[organization.cluster]
-                backup = await apply_rule(partial(select_backup, organization), proposal, clusters)
+                rule = partial(select_backup, organization, retired_contexts=retired_contexts)
+                backup = await apply_rule(rule, proposal, clusters)
                 saved.append(replace(backup, vault=await vault_secrets.read(proposal.network, organization, vault)))
             except BevelError as error:
                 failures[organization.name] = error

@@ -86,6 +86,15 @@ def describe_outsider(outsider: SiteStanding, sites: Iterable[NetworkSite] = ())
     return describe_cluster_problem(site.cluster, problem, _describe_mismatch(outsider, sites), remedy)
 
 
+def describe_outdated_source(outsider: SiteStanding) -> Effect:
+    """Return the effect of backing up a cluster that the network has left, if the user has not asked for that."""
+    effect = describe_outsider(outsider)
+    remedy = "To back up the live data, use the network's current preset and contexts."
+    if not outsider.site.history.is_cleaned_up:
+        remedy += f"\nTo back up the old data in this cluster: {format_backup_command(outsider.site)}"
+    return replace(effect, words={**effect.words, "remedy": remedy})
+
+
 def describe_cluster_problem(cluster: str, problem: str, reason: str, remedy: str, consent: str = "") -> Effect:
     """Return an effect that the loss gate refuses with the given texts, unless the user has allowed `consent`."""
     return Effect(

@@ -4,12 +4,14 @@ content.
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from datetime import UTC, datetime
 
 from bevel_tui.network.model import Organization
 from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.placement_rules import describe_outdated_source
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.cluster_identities import MOVED_TO, format_successor
 from bevel_tui.plan.observed.data_origins import RESTORED_FROM
@@ -26,10 +28,11 @@ _FIELDS = ("apiVersion", "kind", "type", "data", "binaryData", "immutable")
 _OMITTED_ANNOTATIONS = ("kubectl.kubernetes.io/", "meta.helm.sh/", "bevel-tui.dev/owed", RESTORED, RESTORED_FROM)
 
 
-def select_backup(org: Organization, proposal: Proposal) -> Backup:
+def select_backup(org: Organization, proposal: Proposal, retired_contexts: Collection[str] = ()) -> Backup:
     """Return a backup of the organization's objects.
 
-    Raises BevelError if the organization has no keys, or if its cluster is not the one on record.
+    Raises BevelError if the organization has no keys, or if its cluster is not the one on record. A cluster that the
+    network has left is only accepted if its context is in `retired_contexts`.
     """
     loss_gate.enforce(refusal for refusal in proposal.refusals if refusal.effect.cluster == org.cluster)
     network = proposal.network
@@ -37,6 +40,9 @@ def select_backup(org: Organization, proposal: Proposal) -> Backup:
     content = proposal.namespace_of(org)
     namespace = content.name
     context = running.clusters[org.cluster].context
+    standing = running.placement.standings[org.cluster]
+    if standing.standing in (Standing.RETIRED, Standing.DROPPED) and context not in retired_contexts:
+        loss_gate.enforce(loss_gate.evaluate([describe_outdated_source(standing)]))
     home = content.manifest
     secrets = content.secrets
     maps = running.list(org.cluster, "v1", "ConfigMap", namespace)
@@ -52,7 +58,6 @@ def select_backup(org: Organization, proposal: Proposal) -> Backup:
         message = f"Namespace {namespace} in cluster {org.cluster} contains no keys: {org.name} is not deployed there."
         raise BevelError(Code.USAGE, message, remedy="Deploy the network first: bevel-tui deploy --preset FILE")
     saved_records = [_strip_object(KubeObject(record)) for record in records]
-    standing = running.placement.standings[org.cluster]
     if standing.standing is Standing.RETIRED and standing.rival is not None:  # the cluster may lack its own mark
         for record in saved_records:
             record["metadata"].setdefault("annotations", {})[MOVED_TO] = format_successor(standing.rival)
