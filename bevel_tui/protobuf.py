@@ -35,14 +35,14 @@ def decode_fields(data: bytes, *, allow_truncated: bool = False) -> Iterator[tup
     """
     offset = 0
     while offset < len(data):
-        key, offset = _decode_varint(data, offset)
+        key, offset = decode_varint(data, offset)
         number = key >> 3
         wire_type = key & 7
         if wire_type == _NUMBER:
-            value, offset = _decode_varint(data, offset)
+            value, offset = decode_varint(data, offset)
             yield number, value
         elif wire_type == _BYTES:
-            length, offset = _decode_varint(data, offset)
+            length, offset = decode_varint(data, offset)
             if offset + length > len(data) and not allow_truncated:
                 raise ValueError("a field is longer than the message")
             yield number, data[offset : offset + length]
@@ -91,7 +91,16 @@ def _encode_varint(number: int) -> bytes:
     return bytes([*digits, number])
 
 
-def _decode_varint(data: bytes, offset: int) -> tuple[int, int]:
+def decode_bytes(data: bytes, offset: int) -> tuple[bytes, int]:
+    """Return the length-prefixed string at `offset`, and the offset after it. Raises ValueError if it is truncated."""
+    length, start = decode_varint(data, offset)
+    if start + length > len(data):
+        raise ValueError("a string is truncated")
+    return data[start : start + length], start + length
+
+
+def decode_varint(data: bytes, offset: int) -> tuple[int, int]:
+    """Return the integer at `offset`, and the offset after it. Raises ValueError if it is truncated."""
     value = 0
     for place, byte in enumerate(data[offset : offset + 10]):
         value |= (byte & 0x7F) << 7 * place

@@ -22,6 +22,7 @@ MODULES = {
     "checks": "bevel_tui.platforms.ethereum.checks",
     "contracts": "bevel_tui.platforms.ethereum.contracts.commands",
     "ledger_reader": "bevel_tui.platforms.ethereum.ledger.ledger_reader",
+    "stored_chains": "bevel_tui.platforms.ethereum.stored_chains",
     "bevel_yaml": "bevel_tui.platforms.ethereum.bevel_yaml",
 }
 NODE_VOLUMES = (

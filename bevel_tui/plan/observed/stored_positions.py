@@ -1,0 +1,101 @@
+"""Tell which blocks a node holds while it is not running.
+
+`restore` and `backup` read a stopped node's files and annotate its claims with the result, so that rules need no pod to
+read them. The annotation expires as soon as the node may have started: it names the generation of the node's workload,
+and a run removes it once the node has a pod.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping
+from dataclasses import astuple
+
+from bevel_tui.plan.observed import data_origins
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.platforms.common.chain_files import ChainPosition
+from bevel_tui.records.labels import RESTORED
+from bevel_tui.records.objects import KubeObject, Workload
+from bevel_tui.records.steps import ReleaseStep
+
+ANNOTATION = "bevel-tui.dev/chain-positions"
+
+#: channel -> position. A ledger without channels uses the name ""
+Positions = Mapping[str, ChainPosition]
+
+
+def read_stored_positions(running: ObservedState, step: ReleaseStep) -> Positions | None:
+    """Return the positions in a node's volumes, or None if they are unknown or the node has no volume."""
+    claims = pair_claim_positions(running, step)
+    merged: dict[str, ChainPosition] = {}
+    for _, positions in claims:
+        if positions is None:
+            return None
+        merged.update(positions)
+    return merged if claims else None
+
+
+def pair_claim_positions(running: ObservedState, step: ReleaseStep) -> list[tuple[KubeObject, Positions | None]]:
+    """Return each of a node's claims with its positions. The list is empty for another operator's node."""
+    pairs = []
+    for ref in running.claims_of(step) if running.is_own(step) else ():
+        claim = KubeObject(running.find(step.cluster, ref))
+        workloads = (
+            running.namespace(step.cluster, step.namespace).stateful_sets if ANNOTATION in claim.annotations else ()
+        )
+        pairs.append((claim, read_claim_positions(claim, workloads)))
+    return pairs
+
+
+def read_claim_positions(claim: KubeObject, workloads: Iterable[Workload]) -> Positions | None:
+    """Return a claim's recorded positions, or None if there are none or they have expired."""
+    token = read_idle_token(claim, workloads)
+    if not token or not data_origins.is_usable(claim):
+        return None
+    positions = {}
+    try:
+        document = json.loads(claim.annotations[ANNOTATION])
+        for channel, (height, last_hash, term, index) in document["chains"].items():
+            positions[channel] = ChainPosition(int(height), str(last_hash), int(term), int(index))
+        return positions if document["token"] == token else None
+    except (ValueError, KeyError, TypeError, AttributeError, OverflowError):
+        return None
+
+
+def read_idle_token(claim: KubeObject, workloads: Iterable[Workload]) -> str:
+    """Return a value that changes when a node starts on a claim, or "" if the node may be running.
+
+    Unlike the stop token, that of a restored claim outlasts a deployment that fails before it installs the node.
+    """
+    users = data_origins.select_users(claim, workloads)
+    token = data_origins.read_stop_token(claim, users)
+    if not users:
+        token = claim.annotations.get(RESTORED, token)
+    return token and f"{claim.uid}/{token}"
+
+
+def can_record_positions(claim: KubeObject, workloads: Iterable[Workload]) -> bool:
+    """Return whether an existing claim's positions may be recorded.
+
+    A claim is still marked as restored after its node was scaled up manually. With positions, it would pass for an unused
+    copy, which may be overwritten.
+    """
+    users = data_origins.select_users(claim, workloads)
+    if users and RESTORED in claim.annotations:
+        return read_claim_positions(claim, users) is not None
+    return not any(workload.replicas for workload in users)
+
+
+def format_positions(positions: Positions, token: str) -> str:
+    """Format the value of `ANNOTATION`. `token` is the claim's idle token from before its files were read."""
+    chains = {channel: astuple(position) for channel, position in sorted(positions.items())}
+    return json.dumps({"token": token, "chains": chains}, separators=(",", ":"))
+
+
+def describe_positions(positions: Positions) -> str:
+    """Return a phrase such as "block 7 of channel main and block 2 of channel audit"."""
+    parts = []
+    for channel, position in sorted(positions.items()):
+        block = f"block {position.height - 1}" if position.height else "no block"
+        parts.append(f"{block} of channel {channel}" if channel else block)
+    return " and ".join(parts)
