@@ -45,8 +45,15 @@ async def show_run(events: AsyncIterator[AnyEvent], output: str, color: str) -> 
             yield event
 
     finished = await render(choose(output, colour=color), track_events())
-    await asyncio.to_thread(save, view)
+    await asyncio.to_thread(save, view, print_warning)
     return finished.exit_code, view
+
+
+def print_warning(text: str) -> None:
+    """Print a warning on stderr, where it cannot follow the last event of `-o jsonl`."""
+    from bevel_tui.cli.output.text_stream import TextStream
+
+    TextStream(sys.stderr).line(f"warning: {text}")
 
 
 def write_summary(view: RunView, color: str, next_steps: tuple[str, ...], *, is_short: bool = False) -> None:

@@ -15,7 +15,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import cells
 from bevel_tui.views.deployment.run_problems import list_run_problems, list_step_problems
 from bevel_tui.views.deployment.run_progress import count_steps, summarize_result
-from bevel_tui.views.deployment.run_results import collect_results
+from bevel_tui.views.deployment.run_results import REPORT_NOT_SAVED, collect_results
 from bevel_tui.views.endpoint_commands import name_endpoint
 from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.next_steps import NextStep, lines
@@ -36,17 +36,18 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
     if finished is None:
         return
     printer.line(*describe_verdict(printer, view, finished))
-    if finished.outcome in ("ok", "unreachable"):
-        _print_warnings(printer, view)
+    for warning in _list_warnings(view, finished):
+        printer.line("  ", printer.sign("warning"), warning)
     print_body = _print_failures if is_short else _print_everything
     print_body(printer, view, finished)
     _print_next_steps(printer, next_steps)
 
 
-def _print_warnings(printer: TextStream, view: RunView) -> None:
+def _list_warnings(view: RunView, finished: RunFinished) -> list[str]:
+    if finished.outcome not in ("ok", "unreachable"):
+        return [notice.text for notice in view.notices if notice.code == REPORT_NOT_SAVED]
     results = collect_results(view)
-    for warning in (*results.losses, *results.risks, *results.warnings):
-        printer.line("  ", printer.sign("warning"), warning)
+    return [*results.losses, *results.risks, *results.warnings]
 
 
 def _print_everything(printer: TextStream, view: RunView, finished: RunFinished) -> None:

@@ -23,10 +23,11 @@ from bevel_tui import api
 from bevel_tui.api.simulation import read_loopback_routes
 from bevel_tui.bug_reports import report_bug
 from bevel_tui.records.errors import BevelError, Code, ExitCode
-from bevel_tui.records.events import AnyEvent, RunFinished
+from bevel_tui.records.events import AnyEvent, Notice, RunFinished
 from bevel_tui.records.steps import CheckStep
 from bevel_tui.records.text.address_names import is_placeholder
 from bevel_tui.views.deployment.preparation import Preparation
+from bevel_tui.views.deployment.run_results import REPORT_NOT_SAVED
 from bevel_tui.views.endpoint_commands import find_loopbacks
 from bevel_tui.views.next_steps import NextStep, after
 from bevel_tui.views.run_parts import make_last_event
@@ -283,7 +284,10 @@ class Session:
             if self.view.finished is None:
                 now = self._clock()
                 self.view.apply(make_last_event(code, message, remedy, time=now, duration=self.view.elapsed(now)))
-            self.report = save(self.view)
+            self.report = save(self.view, self._add_warning)
+
+    def _add_warning(self, text: str) -> None:
+        self.view.apply(Notice(time=self._clock(), level="warning", text=text, code=REPORT_NOT_SAVED))
 
 
 def get_host(app: App[int]) -> RunHost:

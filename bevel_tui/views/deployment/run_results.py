@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from bevel_tui.records.events import LAST_COPY_DELETED, REMOVAL_LISTED, Notice
 from bevel_tui.views.state import RunView
 
+#: `Notice.code`: the screen could not save the report. This notice follows the run, so it is not in the journal
+REPORT_NOT_SAVED = "report-not-saved"
 #: forecasts that the end of the run makes obsolete: what it will delete, and that its gateway may get no address
 _OBSOLETE = (REMOVAL_LISTED, "SVC-LBPEND")
 

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 import json
-import os
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Literal
 
 from bevel_tui import locations
+from bevel_tui.bug_reports import report_bug
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS, AnyEvent
-from bevel_tui.records.text.text_files import read_lines
+from bevel_tui.records.text.text_files import read_lines, replace_file
 from bevel_tui.views.report import facts, markdown, page
 from bevel_tui.views.state import RunView
 
@@ -27,22 +27,24 @@ def render(report: Mapping[str, object], form: Form) -> str:
     return markdown.render(report) if form == "md" else page.render(report)
 
 
-def save(view: RunView) -> Path | None:
+def save(view: RunView, warn: Callable[[str], object] = lambda text: None) -> Path | None:
     """Write a run's report in all formats next to its journal, and return the folder.
 
-    Return None if the run has no journal or the report cannot be written. No error is raised, because a missing report
-    must not fail a deployment.
+    Return None if the run has no journal. If the report cannot be written, call `warn` and return None, because a
+    missing report must not change the run's result.
     """
     folder = locations.runs() / view.run
-    if not view.run or not (folder / locations.JOURNAL).is_file():
-        return None
-    report = facts.of(view)
     try:
+        if not view.run or not (folder / locations.JOURNAL).is_file():
+            return None
+        report = facts.of(view)
         for form, name in NAMES.items():
-            handle = os.open(folder / name, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
-            with os.fdopen(handle, "w", encoding="utf-8") as file:
-                file.write(render(report, form))
-    except OSError:
+            replace_file(folder / name, render(report, form).encode(errors="replace"), is_private=True)
+    except OSError as error:
+        warn(f"The report could not be saved in {folder}: {error.strerror or error}.")
+        return None
+    except Exception as error:
+        warn(f"The report could not be created. {report_bug(error)}")
         return None
     return folder
 
