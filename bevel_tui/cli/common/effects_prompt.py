@@ -25,6 +25,7 @@ async def confirm_effects(
 ) -> RunOptions:
     """Show a deployment's effects, ask for confirmation, and return options that limit the run to those effects.
 
+    There is no prompt if the network is up to date.
     Raises BevelError if the deployment would be refused, in addition to the errors of `confirm` and `api.preview`.
     """
     from bevel_tui.views.effects import list_effect_lines
@@ -41,10 +42,11 @@ async def confirm_effects(
             if change.obstacle or change.remedy:
                 printer.line(f"  {change.cause}")
         decide_plan_exit_code(preview.changes, preview.refusal, exit_code=False)
-        if not preview.changes and not preview.unready_nodes and not options.close:
-            question = f"Network {network.name} is up to date. Deploy anyway, to repeat its checks?"
         notes = (*notes, *preview.notes)
         options = replace(options, shown=preview.shown)
+        if not (preview.changes or preview.unready_nodes or options.close):
+            printer.line(f"Network {network.name} is up to date. Running its checks...")
+            return options
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)
     return options
 
