@@ -78,6 +78,8 @@ class HopTests:
             if errors:  # a broken tunnel looks like a closed connection
                 self._attempts[hop].clear()
                 self._reasons[hop] = "the port forward failed"
+        if not self._attempts["pod"]:  # only the pod's responses can show that the Service uses the wrong port
+            self._attempts["service"].clear()
         is_unreached = {one.outcome for one in self._attempts["address"]} in ({"timeout"}, {"unreachable"})
         if is_unreached and is_private(self._address) and not self._attempts["node-port"]:
             self._attempts["address"].clear()
