@@ -78,6 +78,10 @@ _UNMASKED_FIELDS = frozenset(
         "id",
         "vantage",
         "about",
+        "category",
+        "effect",
+        "sender",
+        "stops_at",
     }
 )
 
