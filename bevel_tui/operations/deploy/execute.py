@@ -22,6 +22,7 @@ from bevel_tui.operations.deploy.execute_plan import create_run_context, execute
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_removals
 from bevel_tui.operations.deploy.moved_clusters import retire_predecessors
 from bevel_tui.operations.deploy.recording import founding_record, mark_volumes
+from bevel_tui.operations.deploy.recording.check_marks import record_check_results
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.network_records import (
     FoundingRecord,
@@ -69,8 +70,10 @@ async def execute(run: Run, proposal: Proposal) -> None:
         await retire_predecessors(run)  # a lost cluster may have come back
         if ctx.checks.pending_clusters:
             ctx.emit(Notice(text=interrupted_checks.AGAIN))
+        elif ctx.checks.failed_marks and run.network.probe.pods:
+            ctx.emit(Notice(text=interrupted_checks.AFTER_FAILURE))
         await execute_plan(run, ctx, proposal.plan.steps)
-        await _clear_marks(run, ctx, ctx.checks.pending_clusters)
+        await record_check_results(ctx, ctx.checks.pending_clusters)
     if _is_complete(run) and run.network.monitoring is not None:
         from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
 
@@ -112,7 +115,7 @@ async def _change_clusters(
                 await mark_volumes.mark_after_changes(run, changing_steps)
             is_complete = is_complete and not _leaves_unfinished(run.proposal)
             await founding_record.write_after_changes(run, record, is_complete=is_complete)
-        await _clear_marks(run, ctx, marked_clusters | ctx.checks.pending_clusters)
+        await record_check_results(ctx, marked_clusters | ctx.checks.pending_clusters)
         if run.control is not None and run.control.rollback:
             await roll_back(run, ctx, previous_inventories)
             newly_marked = marked_clusters - ctx.checks.pending_clusters
@@ -175,14 +178,6 @@ async def _mark_pending(run: Run, ctx: RunContext, names: set[str]) -> frozenset
         with explain_api_errors(ctx.clusters[name].client):
             await interrupted_checks.add_marks([ctx.clusters[name]], run.plan.network_name, mark)
     return frozenset(names)
-
-
-async def _clear_marks(run: Run, ctx: RunContext, marked: frozenset[str]) -> None:
-    """Remove the pending-check marks once every cluster's final check has finished, whether it passed or failed."""
-    final_results = [run.progress.results.get(step.id) for step in ctx.checks.final_steps]
-    have_ended = all(end is not None and end.outcome in {"ok", "unchanged", "failed"} for end in final_results)
-    if marked and final_results and have_ended:
-        await interrupted_checks.remove_marks((ctx.clusters[name] for name in sorted(marked)), run.plan.network_name)
 
 
 async def _apply_changes(run: Run, ctx: RunContext) -> None:

@@ -33,6 +33,8 @@ NETWORK_KEY = "network.yaml"
 
 #: annotation on an inventory while the in-cluster checks are still pending (`interrupted_checks`)
 OWED = "bevel-tui.dev/owed"
+#: annotation on an inventory whose deployment made all its changes, but failed its checks. It has the values of `OWED`
+FAILED_CHECKS = "bevel-tui.dev/failed-checks"
 
 
 #: values of `OWED`: only those checks are pending, or also the transaction that ends a network's first deployment
@@ -83,6 +85,8 @@ class StoredHistory:
     written: str = field(default="", compare=False)
     #: the name that the cluster had in the network, if `cleanup` has emptied it
     former_name: str = ""
+    #: the inventory's `FAILED_CHECKS` annotation. Unlike `pending_checks`, it does not mean that anything is missing
+    failed_checks: str | None = None
 
     @property
     def is_cleaned_up(self) -> bool:
@@ -253,7 +257,10 @@ def make_history(applied: Object | None, founding: Object | None) -> StoredHisto
     written = max((entry.text("time") for entry in founding.meta.parts("managedFields")), default="")
     former_name = founding.annotations.get(cluster_identities.FORMER_NAME, "")
     pending_checks = applied.annotations.get(OWED)
-    return StoredHistory(applied.data, founding.data, *backups, pending_checks, successor, written, former_name)
+    failed_checks = applied.annotations.get(FAILED_CHECKS)
+    return StoredHistory(
+        applied.data, founding.data, *backups, pending_checks, successor, written, former_name, failed_checks
+    )
 
 
 @functools.lru_cache(maxsize=16)

@@ -4,9 +4,9 @@ These steps run after the per-cluster checks, whether those passed or not. Compa
 failures from failures that affect only one cluster. The steps are not part of the plan, because they do not change the
 network.
 
-In-cluster checks need a Job, so they only run if this run changed something, or if an earlier run did and was
-interrupted before its checks (see `interrupted_checks`). That way, a run without changes writes nothing. `bevel-tui
-check` can run them at any time.
+In-cluster checks need a Job, so they only run if this run changed something, or if an earlier run did and its
+checks failed or were interrupted (see `interrupted_checks`). That way, a run without changes writes nothing.
+`bevel-tui check` can run them at any time.
 
 A network's first deployment also sends a test transaction, like `bevel-tui check --transaction`, unless the
 chain belongs to others.
@@ -57,17 +57,22 @@ def final_check_steps(steps: Iterable[Step]) -> tuple[CheckStep, ...]:
 
 
 def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgress:
-    """Plan the final checks that follow `steps`, including any that earlier runs left pending."""
+    """Plan the final checks that follow `steps`, including any that earlier runs left pending or failed."""
     final_steps = final_check_steps(steps)
     running = proposal.running
     marks = running.pending_checks if final_steps else {}
     is_first = not running.has_inventory and all(each.state == "new" for each in proposal.network.organizations)
     is_owed = is_first or stored_records.TRANSACTION in marks.values()
+    stored_marks = {step.cluster: running.records_in(step.cluster).failed_checks for step in final_steps}
+    failed_marks = {name: mark for name, mark in stored_marks.items() if mark is not None}
+    can_send = bool(final_steps) and not proposal.network.platform.joins_chain
     common_checks = platform(proposal.network.platform.type).checks().common
     return CheckProgress(
         final_steps=final_steps,
         pending_clusters=frozenset(marks),
-        needs_transaction=bool(final_steps) and is_owed and not proposal.network.platform.joins_chain,
+        failed_marks=failed_marks,
+        is_first_deployment=can_send and is_owed,
+        needs_transaction=can_send and (is_owed or stored_records.TRANSACTION in failed_marks.values()),
         results=CheckRounds((step.id for step in final_steps), common_checks),
     )
 
@@ -93,9 +98,9 @@ async def cancel_early_checks(ctx: RunContext) -> None:
 
 def _should_check_inside(ctx: RunContext) -> bool:
     vantage = ctx.options.vantage
-    return vantage != "here" and (
-        vantage is not None or bool(ctx.progress.changed or ctx.proposal.removed or ctx.checks.pending_clusters)
-    )
+    if vantage is not None:
+        return vantage != "here"
+    return bool(ctx.progress.changed or ctx.proposal.removed or ctx.checks.pending_clusters or ctx.checks.failed_marks)
 
 
 def _has_final_results(ctx: RunContext) -> bool:

@@ -20,7 +20,7 @@ from bevel_tui.clusters.probe_pod import place_in, run_probe
 from bevel_tui.clusters.route_objects import Routes
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.probe import exposure
-from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.operations.deploy.run.check_barriers import NOTHING_TO_PROBE, CheckRounds
 from bevel_tui.platforms.common.checks import BetweenNodes, Checks, ReachedNode
 from bevel_tui.platforms.common.pod_commands import PodRunner, nothing_sent
 from bevel_tui.platforms.registry import platform
@@ -548,6 +548,10 @@ class LiveReachability:
         """Resolve `names` from a pod in `namespace`."""
         return await self._run_probe(access, [HostProbe(name) for name in names], namespace)
 
+    async def probe_inside(self, access: ConnectedCluster, namespace: str, questions: Sequence[HostProbe]) -> PodReport:
+        """Run connection tests from a pod in `namespace`."""
+        return await self._run_probe(access, questions, namespace)
+
     async def _run_probe(
         self,
         access: ConnectedCluster,
@@ -558,9 +562,9 @@ class LiveReachability:
         place = place_in(self._network, access.name)
         if place is None or not self._network.probe.pods:
             reason = "none of your organizations is in this cluster" if self._network.probe.pods else _NO_PODS
-            return PodReport(access.name, problem=Problem(reason))
+            return PodReport(access.name, problem=Problem(reason, code=NOTHING_TO_PROBE))
         if not questions and not namespace:
-            problem = Problem("none of the network's hostnames can be resolved")
+            problem = Problem("none of the network's hostnames can be resolved", code=NOTHING_TO_PROBE)
             return PodReport(access.name, namespace=place.namespace, problem=problem)
         place = replace(place, namespace=namespace or place.namespace)
         return await run_probe(

@@ -8,7 +8,7 @@ rechecked. A step that fails or is stopped leaves all barriers so that it does n
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from bevel_tui.clusters.state import inventory
@@ -16,6 +16,9 @@ from bevel_tui.reachability.ledger_summary import Words, summarize_ledger_checks
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import CheckStep, Endpoint
+
+#: The code of a `PodReport`'s problem if no pod was needed, as opposed to one that could not run.
+NOTHING_TO_PROBE = "nothing-to-probe"
 
 
 class Barrier:
@@ -109,14 +112,18 @@ class CheckRounds:
 class CheckProgress:
     """The state of a deployment's checks.
 
-    The first three fields are set when the checks are planned, and `cross_cluster_checks` updates the others.
+    The first five fields are set when the checks are planned, and `cross_cluster_checks` updates the others.
     """
 
     #: The check steps at the end of a deployment, which are not part of the plan.
     final_steps: tuple[CheckStep, ...] = ()
     #: The clusters whose in-cluster checks an earlier run left pending (see `interrupted_checks`).
     pending_clusters: frozenset[str] = frozenset()
-    #: Whether the network's first test transaction has yet to be sent.
+    #: The marks that an earlier run's failed checks have left, by cluster.
+    failed_marks: Mapping[str, str] = field(default_factory=dict)
+    #: Whether this run starts or resumes the network's first deployment, and that has to send a transaction.
+    is_first_deployment: bool = False
+    #: Whether the network's first test transaction has yet to succeed.
     needs_transaction: bool = False
     results: CheckRounds = field(default_factory=lambda: CheckRounds(()))
     #: The clusters whose components have passed all checks from this machine.
@@ -129,4 +136,4 @@ class CheckProgress:
         """The value that marks the final checks as pending in the inventory, or None if there are no final checks."""
         if not self.final_steps:
             return None
-        return inventory.TRANSACTION if self.needs_transaction else inventory.MATRIX
+        return inventory.TRANSACTION if self.is_first_deployment else inventory.MATRIX
