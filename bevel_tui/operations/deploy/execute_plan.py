@@ -66,6 +66,14 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
                 permits.enter_context(run.proposal.permit.use(step.id, ctx.clusters[name].context))
             return await run_step(ctx, step, hold, task.budget, again=is_retry)
 
+    async def investigate(task: Task, result: Result) -> Result:
+        step = progress.steps[task.id]
+        if not isinstance(step, ReleaseStep) or step.id not in ctx.started_releases:
+            return result
+        from bevel_tui.operations.deploy.probe.failed_step_paths import trace_failed_step  # only needed after a failure
+
+        return await trace_failed_step(ctx, step, result)
+
     try:
         await execute(
             tasks,
@@ -75,6 +83,7 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
             observe=run.report_step,
             control=run.control,
             attend=run.attended,
+            investigate=investigate,
         )
     finally:
         await cancel_early_checks(ctx)

@@ -26,6 +26,7 @@ from bevel_tui.reachability.protocols.http_exchange import exchange
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected, secured
 from bevel_tui.records.objects import TOKEN_FOLDER, KubeObject, MutableObject, Pod, get_mutable
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.workloads.fake_probe_pod import InClusterFaults
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, resolve_in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Component, SimulatedHttpResponse, Site, World
 from bevel_tui.sandbox.workloads.watch_cache import build_object
@@ -265,7 +266,8 @@ class PodContext:
                 if problem:
                     raise self.fail(f"{error_prefix}: {problem}")
                 return backend.certificate or b""
-            addresses = self.world.names.addresses(host)
+            overridden = InClusterFaults(self.site).names(host)
+            addresses = self.world.names.addresses(host) if overridden is None else overridden
             if not addresses:
                 raise self.fail(f"{error_prefix}: dial tcp: lookup {host}: no such host")
             return await self._connect_outside(addresses[0], host, port, trust)
@@ -288,7 +290,13 @@ class PodContext:
     async def _connect_outside(self, address: str, host: str, port: int, trust: bytes) -> bytes:
         context = _create_client_context(trust)
         dialer = Dialer(routes=self.world.dial)
-        if f"{address}:{port}" not in self.world.dial:
+        failure = InClusterFaults(self.site).path(f"{address}:{port}")
+        if failure == "timeout":
+            await self.world.clock.sleep(3.0)  # the connection timeout of Fabric's clients
+            raise TimeoutError(address)
+        if failure == "closed":
+            raise ConnectionResetError(address)
+        if failure or f"{address}:{port}" not in self.world.dial:
             raise ConnectionRefusedError(address)
         _, writer = await dialer.open(address, port, tls=context, server_name=host, timeout=10.0)
         tls = writer.get_extra_info("ssl_object")

@@ -9,6 +9,7 @@ from dataclasses import replace
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import DnsChange, DnsWaiting
+from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.deployment.run_topics import qualify_step_name
@@ -55,11 +56,21 @@ def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[L
 def list_step_problems(step: StepView) -> list[Problem]:
     """Return a step's findings as problems, plus the reason for its failure if no finding explains it."""
     place = qualify_step_name(step)
-    problems = [from_finding(finding, place) for finding in step.findings]
+    problems = [from_finding(finding, place) for finding in _select_findings(step)]
     is_explained = any(finding.severity == "error" or finding.cause == step.reason for finding in step.findings)
     if step.state in BAD and not is_explained:
         problems.append(Problem(step.reason or "The step failed.", step.remedy or "", places=(place,)))
     return problems
+
+
+def _select_findings(step: StepView) -> list[Finding]:
+    """Put a step's broken paths first, with one of its other findings. Each container would repeat the same error."""
+    traced = [finding for finding in step.findings if finding.trace is not None]
+    if not traced:
+        return step.findings
+    others = [finding for finding in reversed(step.findings) if finding.trace is None]
+    others.sort(key=lambda finding: (not finding.terminal, finding.severity != "error"))
+    return [*traced, *others[:1]]
 
 
 def list_run_problems(view: RunView) -> list[Problem]:

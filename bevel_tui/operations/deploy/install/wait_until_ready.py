@@ -210,6 +210,8 @@ class ReleaseWait:
         snapshot = self.objects.take_snapshot()
         if await self.logs.fetch(snapshot):
             snapshot = self.objects.take_snapshot()
+        if self.step.id not in self.ctx.started_releases and self._has_started_container(snapshot):
+            self.ctx.started_releases.add(self.step.id)
         findings = [*self._find_job_errors(hooks=helm), *self._diagnose(snapshot, hooks=helm)]
         self._report_findings(findings)
         self._report_reasons(findings, helm=helm)
@@ -218,6 +220,14 @@ class ReleaseWait:
                 self.logs.report_failure(snapshot, finding)
                 return self._add_context(finding)
         return None
+
+    def _has_started_container(self, snapshot: ClusterSnapshot) -> bool:
+        own_workloads = self.objects.own_workloads(hooks=True)
+        for pod in self.objects.list_pods():
+            has_started = any(one.running or one.terminated or one.last_terminated for one in pod.all_statuses)
+            if has_started and find_workload(snapshot, pod, "Pod") in own_workloads:
+                return True
+        return False
 
     def _find_job_errors(self, *, hooks: bool) -> Iterable[Finding]:
         """Return findings for the errors logged by unfinished Jobs."""

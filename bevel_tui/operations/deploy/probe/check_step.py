@@ -76,7 +76,7 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
     releases = [each for each in ctx.plan.steps if isinstance(each, ReleaseStep) and each.id in needs]
 
     async def ready(endpoint: Endpoint | None) -> None:
-        awaited_releases = needs if endpoint is None else [each.id for each in releases if _serves(each, endpoint)]
+        awaited_releases = needs if endpoint is None else [each.id for each in releases if is_served_by(endpoint, each)]
         missing = ctx.progress.find_unfinished(awaited_releases)
         if missing:
             waiting_for = tuple(f"{name} to finish" for name in missing)
@@ -150,7 +150,7 @@ def _list_checked_objects(ctx: RunContext, step: CheckStep) -> set[tuple[str, st
     return {(ref.namespace, ref.kind, ref.name) for ref in refs if ref.namespace is not None}
 
 
-def _serves(release: ReleaseStep, endpoint: Endpoint) -> bool:
+def is_served_by(endpoint: Endpoint, release: ReleaseStep) -> bool:
     """Return whether an endpoint depends on a release. Its route and its component can be in different releases."""
     is_component = (release.organization, release.release) == (endpoint.organization, endpoint.release)
     return is_component or any(own.id == endpoint.id for own in release.endpoints)

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from bevel_tui.reachability.dns.updates import UpdateResult
     from bevel_tui.reachability.dns.wait import GateState
     from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+    from bevel_tui.reachability.probe_pod.script import HostProbe
 
 
 class Reachability(Protocol):
@@ -129,6 +130,10 @@ class Reachability(Protocol):
 
     async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
         """Resolve `names` from a pod in `namespace`."""
+        ...
+
+    async def probe_inside(self, access: ConnectedCluster, namespace: str, questions: Sequence[HostProbe]) -> PodReport:
+        """Run connection tests from a pod in `namespace`."""
         ...
 
     def elsewhere(self, near: ConnectedCluster, step: CheckStep) -> AsyncIterator[CheckResult]:

@@ -74,6 +74,8 @@ class RunContext:
     #: which logs `install.release_logs` has already read, as (pod UID, container, restart count).
     failure_logs: dict[str, dict[str, tuple[str, ...]]] = field(default_factory=dict)
     fetched_logs: set[tuple[str, str, int]] = field(default_factory=set)
+    #: The releases in which `install.wait_until_ready` has seen a container run. Only these can have failed to connect.
+    started_releases: set[str] = field(default_factory=set)
     #: The hostnames that each cluster's pods can resolve, and a lock per cluster for querying them. Both are managed by
     #: `dns.wait_cluster_dns`.
     resolved_names: dict[str, set[str]] = field(default_factory=lambda: defaultdict(set))

@@ -120,6 +120,8 @@ class TaskHold:
 
 #: A function that runs a task and returns its result. If it raises, the task fails.
 Performer = Callable[[Task, TaskHold], Awaitable[Result]]
+#: A function that investigates a task that has failed or timed out, and returns the result to report.
+Investigator = Callable[[Task, Result], Awaitable[Result]]
 #: A callback for when a task starts (with None as the result), and when it finishes or is skipped.
 Observer = Callable[[Task, Result | None], None]
 
@@ -152,6 +154,7 @@ async def execute(
     observe: Observer = lambda task, result: None,
     control: RunControl | None = None,
     attend: ControlCallbacks | None = None,
+    investigate: Investigator | None = None,
 ) -> dict[str, Result]:
     """Run all tasks and return their results, in the order given.
 
@@ -159,10 +162,12 @@ async def execute(
     gets a free slot first. `capacity` sets the size of each named slot, which defaults to 1.
 
     If `control` is given, the run stays open after a failure so that the user can retry the failed tasks.
+    `investigate` is not limited by the task's timeout, and is not called once the run is stopping.
     """
     free = dict(capacity or {})
     cancel = cancel or Cancellation()
-    return await _Scheduler(tuple(tasks), perform, free, cancel, observe, control, attend or ControlCallbacks()).run()
+    attend = attend or ControlCallbacks()
+    return await _Scheduler(tuple(tasks), perform, free, cancel, observe, control, attend, investigate).run()
 
 
 @dataclass
@@ -175,6 +180,7 @@ class _Scheduler:
     observe: Observer
     control: RunControl | None
     attend: ControlCallbacks
+    investigate: Investigator | None
 
     def __post_init__(self) -> None:
         tasks = self.tasks
@@ -387,8 +393,19 @@ class _Scheduler:
             result = Result.failed(*report_bug(error))
         finally:
             self.deadlines.pop(task.id, None)
+        if result.outcome in RAN - DONE:
+            result = await self._investigate_failure(task, result)
         log.debug("Step %s -> %s in %.0f ms", task.id, result.outcome, 1000 * (loop.time() - started))
         return replace(result, started=started, finished=loop.time(), parts=hold.parts)
+
+    async def _investigate_failure(self, task: Task, result: Result) -> Result:
+        if self.investigate is None or self.cancel.stopping.is_set():
+            return result
+        try:
+            return await self.investigate(task, result)
+        except Exception as error:
+            bug = report_bug(error)
+            return replace(result, problem=Problem(f"{result.reason} ({bug.message})", bug.remedy))
 
     def _explain_timeout(self, task: Task, result: Result) -> Result:
         """Turn a task's timeout into a failure if a dependency failed after the task had started.

@@ -1,0 +1,158 @@
+"""Trace the network paths that a failed release depends on.
+
+Some Jobs connect to other nodes through a gateway, so a closed firewall fails them before the run reaches its checks.
+Their logs rarely say more than "deadline exceeded". This module runs those checks for the release's paths alone, from
+this machine and from a pod in the release's namespace, and reports each broken path as a finding of the step.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import replace
+
+from bevel_tui.clusters.endpoint_addresses import find_gateway_step, locate_endpoints
+from bevel_tui.clusters.kube.api_errors import ApiError
+from bevel_tui.diagnosis.command_effects import find_effect
+from bevel_tui.diagnosis.rules.reachability import choose_finding_code
+from bevel_tui.operations.deploy.probe.check_step import is_served_by
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
+from bevel_tui.reachability.probe_pod import cluster_paths
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.events import FindingRaised
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.problem import Problem
+from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep, Step
+from bevel_tui.records.trace import UNCONNECTED
+from bevel_tui.tasks import gather_all
+
+#: How long a trace may delay the step's result, in seconds.
+_TIMEOUT_SECONDS = 90.0
+
+
+def list_needed_endpoints(steps: Sequence[Step], step: ReleaseStep) -> list[Endpoint]:
+    """Return the exposed endpoints of other releases that a release may connect to.
+
+    These are the hosts in its values. If it names none, it gets its addresses from a genesis or a peer list, so the
+    result is the endpoints of its dependencies in other clusters.
+    """
+    values = str(step.values)
+    needed_ids = add_needed_ids(map_needs(steps), [step.id])
+    named = []
+    inherited = []
+    for release in select_releases(steps):
+        for endpoint in release.endpoints:
+            if not endpoint.exposed or is_served_by(endpoint, step):
+                continue
+            if endpoint.host in values:
+                named.append(endpoint)
+            elif release.id in needed_ids and release.cluster != step.cluster:
+                inherited.append(endpoint)
+    return named or inherited
+
+
+async def trace_failed_step(ctx: RunContext, step: ReleaseStep, result: Result) -> Result:
+    """Report the broken paths of a release that has failed or timed out, and add the first one to its result."""
+    endpoints = [one for one in list_needed_endpoints(ctx.plan.steps, step) if _should_respond(ctx, one)]
+    checks = []
+    for check in ctx.plan.steps:
+        own_endpoints = tuple(one for one in endpoints if one.cluster == check.cluster)
+        if isinstance(check, CheckStep) and own_endpoints:
+            checks.append(replace(check, endpoints=own_endpoints))
+    if not checks:
+        return result
+    ctx.report_wait(step, "a trace of the connections that it needs")
+    try:
+        async with asyncio.timeout(_TIMEOUT_SECONDS):
+            failures = await ctx.cancel.unless_stopped(_test_paths(ctx, step, checks))
+    except (ApiError, BevelError, TimeoutError):
+        ctx.warn(step, f"The connections of release {step.release} could not be traced. Run bevel-tui check.")
+        return result
+    if not failures:
+        return result
+    findings = [_make_finding(step, failure) for failure in failures]
+    for finding in findings:
+        ctx.emit(FindingRaised(step=step.id, finding=finding))
+    problem = result.problem or Problem("")
+    cause = f"{problem.cause.rstrip('.')}. {findings[0].cause}"
+    return replace(result, problem=replace(problem, cause=cause, remedy=findings[0].remedy))
+
+
+def _should_respond(ctx: RunContext, endpoint: Endpoint) -> bool:
+    """Return whether the node and its route are up, as far as this run is responsible for them."""
+    releases = [one.id for one in select_releases(ctx.plan.steps) if one.managed and is_served_by(endpoint, one)]
+    return not ctx.progress.find_unfinished(releases)
+
+
+async def _test_paths(ctx: RunContext, step: ReleaseStep, checks: Sequence[CheckStep]) -> list[CheckResult]:
+    """Return one traced failure for each cluster that the release cannot reach. Raises ApiError."""
+    checks = await gather_all(_locate_endpoints(ctx, check) for check in checks)
+    local_results = await gather_all(_check_from_here(ctx, step, check) for check in checks)
+    here = {check.cluster: results for check, results in zip(checks, local_results, strict=True)}
+    asked = {check.cluster: cluster_paths.questions(check.endpoints, here[check.cluster]) for check in checks}
+    questions = [question for own in asked.values() for question in own]
+    paths = {}
+    if questions and ctx.options.vantage != "here":
+        report = await ctx.tools.reach.probe_inside(ctx.access(step), str(step.namespace), questions)
+        if report.skipped:
+            ctx.warn(step, f"The connections of release {step.release} were not tested from a pod: {report.skipped}.")
+        results = cluster_paths.evaluate([report], asked, here)
+        paths = {result.cluster: result for result in results if result.id == cluster_paths.PATH}
+    failures = (_choose_failure(paths.get(cluster), local.problems) for cluster, local in here.items())
+    return [failure for failure in failures if failure is not None]
+
+
+async def _locate_endpoints(ctx: RunContext, check: CheckStep) -> CheckStep:
+    if not check.managed:  # only their operator can look up the other addresses
+        return replace(check, endpoints=tuple(one for one in check.endpoints if not (one.address or one.node_port)))
+    return replace(check, endpoints=await locate_endpoints(check.endpoints, ctx.access(check).client, ctx.plan))
+
+
+async def _check_from_here(ctx: RunContext, step: ReleaseStep, check: CheckStep) -> cluster_paths.LocalResults:
+    reach = ctx.tools.reach
+    local = cluster_paths.LocalResults()
+    if check.managed:
+        async for result in reach.check(ctx.access(check), check, find_gateway_step(ctx.plan, check.cluster), 0.0):
+            local.add(result)
+        return local
+    async for result in reach.elsewhere(ctx.access(step), check):
+        # Failures in another operator's cluster are normally warnings, but this release depends on that cluster.
+        is_failure = result.status == "warning" and result.id in ("tcp-connect", "tls-handshake", "protocol")
+        local.add(result.model_copy(update={"status": "failed"}) if is_failure else result)
+    return local
+
+
+def _choose_failure(from_pod: CheckResult | None, from_here: Sequence[CheckResult]) -> CheckResult | None:
+    """Return the result that best locates the fault on the path to one cluster, or None if none is proven."""
+    if from_pod is not None and from_pod.trace is not None:
+        return from_pod
+    has_pod_connected = from_pod is not None and from_pod.status in ("ok", "warning")
+    for result in from_here:
+        trace = result.trace
+        # A firewall that only blocks this machine does not affect the release.
+        if trace is not None and trace.stops_at and not (has_pod_connected and trace.outcome in UNCONNECTED):
+            return result
+    return from_pod if from_pod is not None and from_pod.code == "path-everywhere" else None
+
+
+def _make_finding(step: ReleaseStep, failure: CheckResult) -> Finding:
+    trace = failure.trace
+    summary = (
+        failure.summary if failure.vantage != "here" else f"the check of {failure.target} failed: {failure.summary}"
+    )
+    return Finding(
+        code=choose_finding_code(failure) or "NET-CLOSED",
+        cluster=step.cluster,
+        kind="Path",
+        name=f"{step.cluster} -> {failure.cluster}",
+        cause=trace.cause if trace and trace.cause else f"{summary[0].upper()}{summary[1:].rstrip('.')}.",
+        evidence=failure.evidence,
+        remedy=failure.remedy or "Run bevel-tui check for details.",
+        command=failure.command,
+        effect=find_effect(failure.command) if failure.command else None,
+        terminal=True,
+        trace=trace,
+    )
