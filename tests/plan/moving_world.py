@@ -50,18 +50,19 @@ LAYOUTS = {
     "all-orderers": (_FABRIC, ("west", {"orderers": 1, "peers": 0}), ("east", {"peers": 1})),
     "peer": (_FABRIC, ("east", {"orderers": 1, "peers": 0}), ("west", {"peers": 1})),
 }
+_CORDA = {"corda": ({"type": "corda"}, ("east", {"notaries": 1, "nodes": 0}), ("west", {"nodes": 1}))}
 
 
 @functools.cache
 def _deploy(layout):
-    platform, *members = LAYOUTS[layout]
+    platform, *members = (LAYOUTS | _CORDA)[layout]
     contexts = {cluster: "old" if cluster == "west" else cluster for cluster, _ in members}
     document = {
         "apiVersion": "bevel-tui/v1",
         "kind": "Network",
         "name": "pay",
         "platform": platform,
-        "gateway": {"type": "haproxy"},
+        "gateway": {"type": "ambassador" if layout in _CORDA else "haproxy"},
         "clusters": [{"name": name, "context": contexts[name], "domain": f"{name}.pay.test"} for name in contexts],
         "organizations": [
             {"name": name, "cluster": cluster, platform["type"]: nodes}

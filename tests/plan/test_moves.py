@@ -239,6 +239,36 @@ def test_cleanup_keeps_what_the_user_added_to_a_namespace(kind):
     assert list_consents(world.clean_up) == {"bank"}
 
 
+@pytest.mark.parametrize("accident", ["deleted", "replaced"])
+def test_cleanup_keeps_the_only_copy_of_keystore_passwords(accident):
+    world = deployed("corda")
+    world.move()
+    assert find_refusal(world.clean_up) is None
+    (secret,) = [secret for secret in world.select("new", "Secret") if secret.name == "corda-passwords"]
+    world.forget("new", lambda ref: ref == secret.ref)
+    if accident == "replaced":
+        world.put("new", {**secret, "data": dict.fromkeys(secret.data, "b3RoZXI=")})
+    assert list_consents(world.clean_up) == {"bank"}
+
+
+@pytest.mark.parametrize("is_attributed", [True, False])
+def test_cleanup_ignores_only_nodes_that_are_known_to_belong_to_another_network(is_attributed):
+    world = deployed("whole-besu")
+    staging = {"name": "staging", "organizations": world.network.organizations[:1]}
+    world.deploy(world.preset("new").model_copy(update=staging)).enforce()
+    (node,) = world.select("new", "StatefulSet")
+    world.put("new", node, annotations={"meta.helm.sh/release-name": "validator-1"} if is_attributed else {})
+    world.leave_pod("new")
+    world.rehearse(world.back_up()[1:], allowed=("bank",))
+    if is_attributed:
+        proposal = world.clean_up("new").proposal
+        assert {step.namespace for step in proposal.removed if proposal.permit.allows("delete", step.id)} == {
+            "bank-bes"
+        }
+    else:
+        assert find_refusal(world.clean_up, "new").code is Code.DESTRUCTIVE
+
+
 def test_cleanup_has_no_exception_for_a_live_cluster_that_does_not_respond():
     world = deployed("member")
     world.move()

@@ -18,6 +18,7 @@ from bevel_tui.plan.observed import data_origins, fingerprints
 from bevel_tui.plan.observed.irreplaceable_objects import select_irreplaceable
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedNamespace, ObservedState, find_named, select_each
 from bevel_tui.plan.observed.placement import NetworkSite, Standing, find_standing
+from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.observed.site_search import SiteContents
 from bevel_tui.plan.removal_order import step_object
 from bevel_tui.plan.step_queries import select_releases
@@ -103,16 +104,28 @@ class CleanupData:
         owners = {read_owner(KubeObject(obj)) for obj in (*view.secrets, *view.claims)}
         return bool(owners - {"", self.network.name})
 
+    def list_foreign_nodes(self, deleted_namespaces: Collection[str | None]) -> list[ObjectRef]:
+        """Return the StatefulSets that other networks have installed in the namespaces that are kept."""
+        foreign = []
+        for view in self.namespaces:
+            if view.name in deleted_namespaces:
+                continue
+            for workload in view.stateful_sets:
+                _, release = release_of(workload) or ("", "")
+                revisions = view.releases.get(release)
+                if revisions and revisions[-1].network not in (None, self.network.name):
+                    foreign.append(workload.ref)
+        return foreign
+
     def list_own_objects(self, view: ObservedNamespace) -> list[KubeObject]:
         """Return the network's claims, and the Secrets and ConfigMaps that no Helm release would delete."""
         config_maps = self.observed.list(view.cluster, "v1", "ConfigMap", view.name)
         objects = select_irreplaceable(map(KubeObject, (*view.secrets, *config_maps)), self.steps)
-        own = []
-        for obj in (*map(KubeObject, view.claims), *objects):
-            owner = read_owner(obj)
-            if owner == self.network.name or (not owner and self._is_planned(obj)):
-                own.append(obj)
-        return own
+        return [obj for obj in (*map(KubeObject, view.claims), *objects) if self._is_own(obj)]
+
+    def _is_own(self, obj: KubeObject) -> bool:
+        owner = read_owner(obj)
+        return owner == self.network.name or (not owner and self._is_planned(obj))
 
     def _is_planned(self, obj: KubeObject) -> bool:
         if obj.kind == "PersistentVolumeClaim":
@@ -131,7 +144,7 @@ class CleanupData:
         for view in self.namespaces:
             objects = [*map(KubeObject, view.claims), *select_irreplaceable(map(KubeObject, view.secrets), self.steps)]
             if view.name not in deleted_namespaces:
-                objects = [obj for obj in objects if read_owner(obj) == self.network.name or self._is_planned(obj)]
+                objects = [obj for obj in objects if self._is_own(obj)]
             for description in self._describe_losses(view, objects):
                 last_copies.append(LastCopy(owners.get(view.name, view.name), description))
         return last_copies
@@ -200,8 +213,10 @@ class CleanupData:
         if secret.name in fingerprints.list_password_secrets(self.steps):  # a deployment replaces a lost password
             return True
         steps = [step for step in self.steps if step.namespace == secret.namespace]
-        live_keys = fingerprints.take_fingerprint([live] if live else [], steps, ())
-        return fingerprints.take_fingerprint([secret], steps, ()).items() <= live_keys.items()
+        keys = fingerprints.take_fingerprint([secret], steps, ())
+        if not keys:  # for example the passwords of key stores, which are never hashed
+            return bool(live) and fingerprints.select_permanent_entries(secret).items() <= live.data.items()
+        return keys.items() <= fingerprints.take_fingerprint([live] if live else [], steps, ()).items()
 
     def _list_live_claims(self, cluster: str, namespace: str) -> list[KubeObject]:
         """Return the claims that are known to exist in a namespace of the live network."""

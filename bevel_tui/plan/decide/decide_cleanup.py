@@ -75,7 +75,8 @@ def decide_cleanup(network: Network, command: Command, running: ObservedState) -
     standing = find_standing(site, others)
     if f"cluster/{cluster}" not in command.allowed:
         _refuse_live_cluster(standing, others, last_copies)
-        nodes = list_unstopped_nodes(running, site, [view.name for view in data.namespaces])
+        foreign = data.list_foreign_nodes(deleted_namespaces)
+        nodes = list_unstopped_nodes(running, site, [view.name for view in data.namespaces], foreign)
         loss_gate.enforce(loss_gate.evaluate(nodes, command.allowed))
         _refuse_last_copies(data, last_copies, command)
     proposal = _protect_dns_records(proposal, cluster)

@@ -6,7 +6,7 @@ can recover at any time. `restore`, `deploy`, `status` and `cleanup` all use thi
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 
 from bevel_tui.plan.decide.placement_rules import describe_cluster_problem
@@ -17,6 +17,7 @@ from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Pod, Workload
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl, quoted
 
@@ -63,15 +64,18 @@ def check_old_cluster(observed: ObservedState, old: OldCluster) -> list[Effect]:
         return [describe_cluster_problem(old.name, problem, error.message, remedy, OLD_NODES)]
 
 
-def list_unstopped_nodes(observed: ObservedState, site: NetworkSite, namespaces: Iterable[str]) -> list[Effect]:
+def list_unstopped_nodes(
+    observed: ObservedState, site: NetworkSite, namespaces: Iterable[str], foreign: Collection[ObjectRef] = ()
+) -> list[Effect]:
     """Return an effect if any StatefulSet in these namespaces of the only cluster of `observed` is not stopped.
 
-    Raise BevelError if the nodes cannot be read.
+    The `foreign` StatefulSets belong to other networks. Raise BevelError if the nodes cannot be read.
     """
     (cluster,) = observed.clusters
     views = [observed.namespace(cluster, name) for name in dict.fromkeys(namespaces)]
     workloads = collect_each(lambda view: view.stateful_sets, views)
-    return list_scaled_up(cluster, site, workloads) or _list_remaining_pods(site, views)
+    own = [workload for workload in workloads if workload.ref not in foreign]
+    return list_scaled_up(cluster, site, own) or _list_remaining_pods(site, views, foreign)
 
 
 def describe_silent_cluster(cluster: str) -> str:
@@ -105,11 +109,15 @@ def list_scaled_up(cluster: str, site: NetworkSite, workloads: Sequence[Workload
     return [describe_cluster_problem(cluster, problem, reason, remedy)]
 
 
-def _list_remaining_pods(site: NetworkSite, views: Sequence[ObservedNamespace]) -> list[Effect]:
+def _list_remaining_pods(
+    site: NetworkSite, views: Sequence[ObservedNamespace], foreign: Collection[ObjectRef]
+) -> list[Effect]:
     remaining = []
     commands = []
     for view in views:
         names = [pod.name for pod in map(Pod, view.pods) if _POD_NAME in pod.labels]
+        foreign_names = {ref.name for ref in foreign if ref.namespace == view.name}
+        names = [name for name in names if name.rpartition("-")[0] not in foreign_names]
         if names:
             remaining += [f"{view.name}/{name}" for name in names]
             prefix = kubectl(site.context, view.name, kubeconfig=site.kubeconfig)

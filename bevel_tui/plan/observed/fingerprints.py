@@ -134,6 +134,15 @@ def read_mark(obj: Object) -> tuple[str, Fingerprint]:
         return "", {}
 
 
+def select_permanent_entries(secret: KubeObject) -> dict[str, str]:
+    """Return a Secret's data without its certificates, which a renewal changes."""
+    return {key: text for key, text in secret.data.items() if not _is_renewable(base64.b64decode(text))}
+
+
+def _is_renewable(value: bytes) -> bool:
+    return b"BEGIN CERTIFICATE" in value
+
+
 def _hash_entries(objects: Iterable[Object]) -> dict[str, str]:
     hashes = {}
     for obj in map(KubeObject, objects):
@@ -142,7 +151,6 @@ def _hash_entries(objects: Iterable[Object]) -> dict[str, str]:
                 value = (base64.b64decode(text) if obj["kind"] == "Secret" else text.encode()).strip()
             except ValueError:
                 continue
-            is_renewable = b"BEGIN CERTIFICATE" in value
-            if len(value) >= _MIN_KEY_BYTES and "password" not in key.lower() and not is_renewable:
+            if len(value) >= _MIN_KEY_BYTES and "password" not in key.lower() and not _is_renewable(value):
                 hashes[f"{obj['kind']}/{obj.name}/{key}"] = hashlib.sha256(value).hexdigest()[:16]
     return hashes
