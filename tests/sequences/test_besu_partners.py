@@ -112,3 +112,41 @@ async def test_a_follower_gets_the_current_genesis_and_can_be_removed(operator: 
     await succeed(operator)
     assert not is_bank_listed(operator)
     assert {node.pod["metadata"]["uid"] for node in ledger.nodes()} == pods
+
+
+def read_peers(operator: Operator, namespace: str) -> list[str]:
+    (peers,) = (
+        one for one in operator.objects("east", "ConfigMap", namespace) if one["metadata"]["name"] == "besu-peers"
+    )
+    return json.loads(peers["data"]["static-nodes.json"])
+
+
+async def write_peers(operator: Operator, namespace: str, entries: list[str]) -> None:
+    patch = json.dumps({"data": {"static-nodes.json": json.dumps(entries)}})
+    await succeed(
+        operator, f"kubectl --context east -n {namespace} patch configmap besu-peers --type merge -p '{patch}'"
+    )
+
+
+@told("besu", 1)
+async def test_a_deployment_corrects_an_allowlist_that_differs_from_the_preset(operator: Operator) -> None:
+    edit_preset(operator, version="26.8.0", node_allowlist=True, external_nodes=[BANK])
+    await succeed(operator)
+    await operator.back_up()
+    edit_preset(operator, external_nodes=[])
+    await succeed(operator)
+    wanted = read_peers(operator, "alpha-bes")
+    await succeed(operator, "kubectl --context east -n alpha-bes delete configmap besu-peers")
+    await operator.restore()
+    assert read_peers(operator, "alpha-bes") != wanted
+    manual = f"enode://{KEYS[1].public}@manual.test:30303"
+    await write_peers(operator, "beta-bes", [*wanted[1:], manual])
+    plan = f"bevel-tui plan {PRESET} --diff --exit-code"
+    await expect(operator, plan, 6, KEYS[0].public[:16])
+    await succeed(operator)
+    assert read_peers(operator, "alpha-bes") == wanted
+    assert read_peers(operator, "beta-bes") == sorted([*wanted, manual])
+    await expect(operator, plan, 0, KEYS[1].public[:16])
+    await succeed(operator, "kubectl --context east -n beta-bes delete configmap besu-peers")
+    await succeed(operator)
+    assert read_peers(operator, "beta-bes") == wanted

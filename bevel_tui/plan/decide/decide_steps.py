@@ -14,6 +14,7 @@ from bevel_tui.plan.decide.steps.external_dns_credentials import check_dns_crede
 from bevel_tui.plan.decide.steps.foreign_releases import check_foreign_releases
 from bevel_tui.plan.decide.steps.lost_objects import list_repairs
 from bevel_tui.plan.decide.steps.object_actions import list_terminating
+from bevel_tui.plan.decide.steps.peer_lists import warn_about_unknown_peers
 from bevel_tui.plan.decide.steps.permissions import check_deploy_permissions
 from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
 from bevel_tui.plan.decide.steps.revocations import plan_revocations
@@ -38,7 +39,7 @@ def decide_steps(proposal: Proposal) -> Proposal:
         terminating = list_terminating(proposal)
         if terminating:
             return replace(proposal, terminating=tuple(terminating))
-    rules: list[Rule] = [add_decisions, _warn_about_skipped]
+    rules: list[Rule] = [add_decisions, _warn_about_skipped, warn_about_unknown_peers]
     if not any(refusal.is_about_state for refusal in proposal.refusals):
         rules += [plan_returns, check_foreign_releases]
         if command.plan is None:  # a plan supplied by the caller has no recorded state to compare with

@@ -51,6 +51,8 @@ class Repair:
 TAKE_OVER = Repair("adopt", "another tool installed it, and you allowed bevel-tui to replace it", "upgrade")
 #: for a genesis release that did not create a ledger. It is reinstalled because Helm never reruns a completed Job
 RERUN_GENESIS = Repair("repair", "its Job finished without creating a genesis", "install", uninstall=True)
+#: for a release whose finished Job must write its result again
+RERUN_JOB = Repair("repair", "the result of its Job has changed", "install", uninstall=True)
 
 
 def hooks_of(expects: Iterable[Expected]) -> Hooks:

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.membership import Membership
     from bevel_tui.platforms.common.naming import NamedRelease, PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
+    from bevel_tui.platforms.common.peer_lists import PeerListDrift
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
     from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
@@ -38,6 +39,7 @@ Part = Literal[
     "members",
     "member_reader",
     "peer_reader",
+    "peer_lists",
     "history",
     "early_starts",
     "keys",
@@ -163,6 +165,16 @@ class Partners(Protocol):
 
     def is_ledger_compared(self, recorded_state: PermanentFacts) -> bool:
         """Return whether every deployment reads the ledger's member lists, even if the preset is unchanged."""
+        ...
+
+
+class PeerLists(Protocol):
+    """The `peer_lists` module, for platforms whose Jobs keep a list of peers in a ConfigMap. It is pure."""
+
+    def compare_peer_list(
+        self, step: ReleaseStep, read_config_map: Callable[[str], Mapping[str, str]]
+    ) -> PeerListDrift:
+        """Compare the list that a release maintains with the preset. The callback reads from the release's namespace."""
         ...
 
 

@@ -35,6 +35,7 @@ if TYPE_CHECKING:
         Occasion,
         Part,
         Partners,
+        PeerLists,
         PeerReader,
         Planner,
         ReleasePlanner,
@@ -265,6 +266,10 @@ class Platform(PlatformNaming):
         """Return what an occasion means for the members that use other tools."""
         module = self.partners()
         return () if module is None else tuple(module.describe_occasion(network, occasion))
+
+    def peer_lists(self) -> PeerLists | None:
+        """Return the `peer_lists` module, if the platform has one."""
+        return cast("PeerLists | None", self._load_optional("peer_lists"))
 
     def tool_files(self) -> ToolFiles | None:
         """Return the `tool_files` module, if the platform has one."""

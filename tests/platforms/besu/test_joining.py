@@ -147,6 +147,23 @@ def test_a_new_file_is_compared_with_the_blocks_of_the_nodes(config, head, code)
     ]
 
 
+@pytest.mark.parametrize(
+    ("before", "after", "removed"),
+    [
+        ({"londonBlock": 500}, {}, "londonblock at block 500"),
+        ({"londonBlock": 500}, {"londonBlock": 600}, "londonblock at block 500"),
+        ({"transitions": {"qbft": [{"block": 700}]}}, {"londonBlock": 600}, "a transition at block 700"),
+        ({"discovery": {"dns": "enrtree://nodes.bank.test"}}, {}, "discovery"),
+    ],
+)
+def test_a_new_file_announces_what_it_removes(before, after, removed):
+    deployed, wanted = (make_network(("platform.genesis", make_file(**config))) for config in (before, after))
+    state = RecordedState.of(deployed).observe(wanted, NOW, lambda *_: None, lambda: ChainHead(100, NOW))
+    (effect,) = list_effects(state, wanted)
+    assert (effect.code, effect.kind) == ("genesis-drops-rules", "warning")
+    assert removed in effect.reason
+
+
 def test_a_network_cannot_switch_between_its_own_chain_and_a_joined_one():
     own = validate_data(OWN)[0]
     for former, wanted in ((own, make_network()), (make_network(), own)):

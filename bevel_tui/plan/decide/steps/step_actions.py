@@ -10,7 +10,7 @@ from functools import partial
 from bevel_tui.plan.decide.decision import NOTHING, Decision
 from bevel_tui.plan.decide.lost_keys import is_failed_genesis
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.repair_table import RERUN_GENESIS, TABLE, Situation, find_situation, hooks_of
+from bevel_tui.plan.decide.repair_table import RERUN_GENESIS, RERUN_JOB, TABLE, Situation, find_situation, hooks_of
 from bevel_tui.plan.decide.steps import foreign_releases
 from bevel_tui.plan.decide.steps.adopted_release_values import decide_adopted_release, keeps_values
 from bevel_tui.plan.decide.steps.installed_release import Comparison, compare_release
@@ -21,6 +21,7 @@ from bevel_tui.plan.decide.steps.object_actions import (
     defer_for_sources,
     read_followed_files,
 )
+from bevel_tui.plan.decide.steps.peer_lists import find_peer_list_drift
 from bevel_tui.plan.decide.steps.secret_variables import has_old_secrets
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.observed_state import Question, pair_each
@@ -121,6 +122,10 @@ def _decide_own_release(
     if situation == "same":
         situation, cause, ready = _examine_unchanged(proposal, cluster, step, records, compared)
     own_repair = TABLE[situation, hooks_of(step.expects)]
+    drift = find_peer_list_drift(proposal, step).repair if situation == "same" else ""
+    if drift:
+        own_repair = replace(RERUN_JOB, cause=drift)
+        ready = False
     repair = foreign_releases.defer_to_gitops(proposal.running, step, own_repair)
     decision = Decision(repair.action, repair.cause, ready, repair, records, located, compared.digest, files=files)
     if repair is not own_repair:

@@ -54,7 +54,7 @@ def _evaluate_genesis(old: GenesisFile, new: GenesisFile, ledger: BesuHistory) -
     else:
         names = _list_retroactive_changes(old, new, ledger)
         if is_empty or not names:
-            return "genesis-extended", "note", _describe_extension(old, new)
+            return _evaluate_schedule(old, new)
         code = "genesis-conflicts"
         problem = f"the new file changes {join_names(names, most=4)}, so existing blocks may become invalid"
     if ledger.head is None:
@@ -70,13 +70,36 @@ def _list_retroactive_changes(old: GenesisFile, new: GenesisFile, ledger: BesuHi
     return [printable(name) for name in sorted(names)]
 
 
-def _describe_extension(old: GenesisFile, new: GenesisFile) -> str:
-    added = []
-    for rule in sorted(new.schedule - old.schedule):
-        added.append(f"{printable(rule.name)} at {'Unix time' if rule.is_timed else 'block'} {rule.point}")
+def _evaluate_schedule(old: GenesisFile, new: GenesisFile) -> tuple[str, Kind, str]:
+    """Like `_evaluate_genesis`, for a file that agrees with the existing blocks."""
+    added = _describe_rules(new.schedule - old.schedule)
+    removed = _describe_rules(old.schedule - new.schedule)
+    if removed:
+        change = f"replaces {removed} with {added}" if added else f"removes {removed}"
+        reason = (
+            f"the new file {change}. If the chain keeps the previous schedule, the nodes will stop following it, so "
+            "check that this is its operators' current file"
+        )
+        return "genesis-drops-rules", "warning", reason
+    dropped = join_names(sorted(_list_settings(old) - _list_settings(new)))
+    if dropped:
+        addition = f", and schedules {added}" if added else ""
+        return "genesis-drops-rules", "warning", f"the new file no longer sets {dropped}{addition}"
     if added:
-        return f"the new file schedules {join_names(added, most=4)}, and the nodes keep their blocks"
-    return "the new file does not affect the blocks that the nodes have"
+        return "genesis-extended", "note", f"the new file schedules {added}, and the nodes keep their blocks"
+    return "genesis-extended", "note", "the new file does not affect the blocks that the nodes have"
+
+
+def _list_settings(genesis: GenesisFile) -> set[str]:
+    config = genesis.normalized["config"]
+    return {printable(name) for name, value in (config | config[genesis.consensus]).items() if value}
+
+
+def _describe_rules(rules: set[ScheduledRule]) -> str:
+    descriptions = []
+    for rule in sorted(rules):
+        descriptions.append(f"{printable(rule.name)} at {'Unix time' if rule.is_timed else 'block'} {rule.point}")
+    return join_names(descriptions, most=4)
 
 
 def _is_ahead(rule: ScheduledRule, ledger: BesuHistory) -> bool:
