@@ -50,6 +50,7 @@ Part = Literal[
     "renewal",
     "adoption",
     "ledger_reader",
+    "stored_chains",
     "contracts",
     "sources",
     "partners",

@@ -16,6 +16,7 @@ from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, Organ
 if TYPE_CHECKING:
     from types import ModuleType
 
+    from bevel_tui.platforms.common.chain_files import StoredChains
     from bevel_tui.platforms.common.checks import Checks
     from bevel_tui.platforms.common.module_protocols import (
         Adoption,
@@ -266,6 +267,10 @@ class Platform(PlatformNaming):
         """Return what an occasion means for the members that use other tools."""
         module = self.partners()
         return () if module is None else tuple(module.describe_occasion(network, occasion))
+
+    def stored_chains(self) -> StoredChains | None:
+        """Return the `stored_chains` module, if bevel-tui can read the platform's blocks from a stopped node's files."""
+        return cast("StoredChains | None", self._load_optional("stored_chains"))
 
     def peer_lists(self) -> PeerLists | None:
         """Return the `peer_lists` module, if the platform has one."""
