@@ -38,10 +38,12 @@ CERTIFICATE = "certificate/"
 USER_STAYS = "user-stays-valid"
 #: `Effect.code`: the ledger and the records disagree about a partner
 PARTNER_DIFFERS = "partner-differs"
+#: `Effect.code`: an allowlist admits nodes that are not in the preset
+ALLOWLIST_DIFFERS = "allowlist-differs"
 #: `Effect.code`: the preset changes something that only the partner can change
 PARTNER_UNCHANGED = "partner-unchanged"
 #: effects that describe the current state, so they are shown even if nothing would change
-STANDING_EFFECTS = frozenset({USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED})
+STANDING_EFFECTS = frozenset({USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED, ALLOWLIST_DIFFERS})
 #: `Notice.code`: the preset omits a setting, and the network keeps the value of an earlier preset
 SETTING_KEPT = "setting-kept"
 #: `Notice.code`: a removal affected only some of the network's organizations

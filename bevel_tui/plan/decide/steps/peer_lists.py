@@ -10,7 +10,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.peer_lists import PeerListDrift
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.effects import make_effect
+from bevel_tui.records.effects import ALLOWLIST_DIFFERS, make_effect
 from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
@@ -49,5 +49,5 @@ def warn_about_unknown_peers(proposal: Proposal) -> Proposal:
             f"the allowlist of {step.organization} admits nodes that are not in the preset: "
             f"{join_names(drift.unknown, most=4)}. To remove them: {command} edit configmap {drift.config_map}"
         )
-        effects.append(make_effect("allowlist-differs", str(step.organization), text, "warning"))
+        effects.append(make_effect(ALLOWLIST_DIFFERS, str(step.organization), text, "warning"))
     return replace(proposal, effects=(*proposal.effects, *effects))
