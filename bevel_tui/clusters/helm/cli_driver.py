@@ -27,7 +27,8 @@ from bevel_tui.records.errors import BevelError, Code
 
 #: the oldest supported version: ``--labels`` was added in 3.13 and fixed in 3.14
 OLDEST = (3, 14)
-_VERSION = re.compile(r"v?(\d+)\.(\d+)\.(\d+)\S*")
+#: a Helm that was built from source reports no patch number, as in ``v3.14+unreleased``
+_VERSION = re.compile(r"v?(\d+)\.(\d+)(?:\.(\d+))?")
 #: the first version with ``--hide-notes``
 _HIDES_NOTES = (3, 16)
 _REVISION = re.compile(r"^REVISION: (\d+)$", re.MULTILINE)
@@ -60,7 +61,7 @@ async def read_version(binary: Path, environ: Mapping[str, str]) -> Version:
     match = _VERSION.search(out)
     if code != 0 or match is None:
         raise BevelError(Code.HELM_MISSING, f"{binary} is not Helm: it printed {one_line(out or err)[:200]!r}.")
-    version = Version(int(match[1]), int(match[2]), int(match[3]))
+    version = Version(int(match[1]), int(match[2]), int(match[3] or 0))
     if version < OLDEST:
         raise BevelError(
             Code.HELM_MISSING, f"{binary} is Helm {version}, but bevel-tui requires Helm 4, or Helm 3.14 or later."

@@ -171,3 +171,10 @@ async def test_a_wheel_that_does_not_load(tmp_path: Path, monkeypatch: pytest.Mo
         await driver.run(operation)
     assert caught.value.code is Code.HELM_MISSING
     assert "helm-python-sdk" in caught.value.message
+
+
+@pytest.mark.parametrize("answer", ["v3.14", "v3.14+unreleased"])
+async def test_a_helm_without_a_patch_number_is_used(tmp_path: Path, answer: str) -> None:
+    binary(tmp_path, answer)
+    driver = await choose(environ={"PATH": str(tmp_path)})
+    assert driver.name == f"helm 3.14.0 ({tmp_path / 'helm'})"
