@@ -28,6 +28,7 @@ from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import SOCKETS
 from bevel_tui.reachability.dns_records import is_ip
+from bevel_tui.reachability.protocols.address_families import choose_address
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.errors import BevelError, Code
@@ -95,7 +96,7 @@ class ClusterLedger(ClusterPods):
                 return NodeAccess(endpoint, None)
             via = endpoint.host
             if f"{endpoint.host}:{endpoint.port}" not in dialer.routes and not is_ip(endpoint.host):
-                via = next(iter((await resolver.lookup(endpoint.host)).addresses), endpoint.host)
+                via = choose_address((await resolver.lookup(endpoint.host)).addresses, endpoint.host)
             pem = certificates.get(endpoint.id)
             return NodeAccess(
                 endpoint,

@@ -14,6 +14,8 @@ from bevel_tui.records.checks import Category, CheckStatus
 EXPOSURE_ROUTE = "exposure-route"
 EXPOSURE_OBJECTS = "exposure-objects"
 EXPOSURE_CERTIFICATES = "exposure-certificates"
+#: the code of a skipped connection to an address whose family this machine cannot use; the other family decides
+FAMILY_UNTESTED = "tcp-family-untested"
 
 _BY_PREFIX: tuple[tuple[str, Category], ...] = (
     ("dns-", "dns"),

@@ -18,12 +18,13 @@ from functools import partial
 
 from bevel_tui.reachability import connection_probes
 from bevel_tui.reachability.address_choice import choice
-from bevel_tui.reachability.check_kind import EXPOSURE_ROUTE, CheckOutcome, category_of
+from bevel_tui.reachability.check_kind import EXPOSURE_ROUTE, FAMILY_UNTESTED, CheckOutcome, category_of
 from bevel_tui.reachability.dns.checks import NameChecks
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, normalize_address, normalize_addresses
 from bevel_tui.reachability.ledger_probes import NO_NODE_QUERIES, Ask, NodeQueries, ProtocolProbe
 from bevel_tui.reachability.protocols import tls
+from bevel_tui.reachability.protocols.address_families import is_dual_stack, is_missing_route, name_family
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
@@ -210,10 +211,11 @@ class _ClusterChecks:
         If no address accepts connections, report the remaining checks as skipped and return None.
         """
         targets = self._targets(endpoint, addresses)
+        has_fallback = is_dual_stack(target.via for target in targets)
 
         async def check_all_targets() -> tuple[CheckOutcome, ...]:
             """Create the coroutines lazily, so that an early cancellation does not leave any of them unawaited."""
-            return await gather_or_stop(*(self._check_connection(endpoint, target) for target in targets))
+            return await gather_or_stop(*(self._check_connection(endpoint, target, has_fallback) for target in targets))
 
         async with run_tasks(check_all_targets()) as (connections,):
             chosen = targets[0].via
@@ -224,7 +226,11 @@ class _ClusterChecks:
         # the state of an address can change between the race and the probe
         open_targets = [target for target, verdict in zip(targets, verdicts, strict=True) if verdict.passed]
         if not open_targets:
-            await self._skip_after_connection(endpoint, verdicts[0].words)
+            failure = next((verdict for verdict in verdicts if verdict.code != FAMILY_UNTESTED), None)
+            if failure is None:  # no family is left to fall back to
+                attempt = partial(self._connect, endpoint, targets[0], has_fallback=False)
+                failure = await self.edge("tcp-connect", f"{endpoint.host}:{endpoint.port}", attempt)
+            await self._skip_after_connection(endpoint, failure.words)
             return None
         return next((target for target in open_targets if target.via == chosen), open_targets[0])
 
@@ -281,17 +287,23 @@ class _ClusterChecks:
         ask = self.probes[endpoint.probe].ask
         return await self._run_probe("protocol", endpoint, ask(endpoint, target, self._trust(endpoint)))
 
-    async def _check_connection(self, endpoint: Endpoint, target: Target) -> CheckOutcome:
-        address = f"{target.via}:{target.port}"
+    async def _check_connection(self, endpoint: Endpoint, target: Target, has_fallback: bool) -> CheckOutcome:
+        attempt = partial(self._connect, endpoint, target, has_fallback=has_fallback)
+        return await self.edge("tcp-connect", f"{target.via}:{target.port}", attempt)
 
-        async def connect() -> CheckOutcome:
-            verdict = await self._run_probe("tcp-connect", endpoint, connection_probes.tcp(target))
-            if verdict.passed or endpoint.host not in self.names.only_inside:
-                return verdict
-            summary = "this machine is outside the clusters' network, so the connection is only tested from pods"
-            return CheckOutcome("skipped", summary, (verdict.words,), code=_OUTSIDE)
-
-        return await self.edge("tcp-connect", address, connect)
+    async def _connect(self, endpoint: Endpoint, target: Target, *, has_fallback: bool) -> CheckOutcome:
+        """Try one connection. `has_fallback` means that the host also has an address of the other family."""
+        try:
+            result = await connection_probes.tcp(target)
+        except ProbeError as error:
+            if endpoint.host in self.names.only_inside:
+                summary = "this machine is outside the clusters' network, so the connection is only tested from pods"
+                return CheckOutcome("skipped", summary, (error.words,), code=_OUTSIDE)
+            if has_fallback and is_missing_route(error.__cause__, target.via):
+                summary = f"not checked: this machine has no {name_family(target.via)} route"
+                return CheckOutcome("skipped", summary, (error.words,), code=FAMILY_UNTESTED)
+            return self._describe_failure("tcp-connect", endpoint, error)
+        return CheckOutcome("ok", result.words, result.evidence, phases=result.phases)
 
     async def _check_name(self, endpoint: Endpoint, gateway: CheckOutcome) -> CheckOutcome:
         """Check that the host points to the gateway. IP addresses are compared without a DNS lookup."""
@@ -474,21 +486,24 @@ class _ClusterChecks:
         try:
             result = await probe
         except ProbeError as error:
-            # a timeout on an open connection proves as much as its closing does
-            kind = "closed" if error.kind == "timeout" and check != "tcp-connect" else error.kind
-            remedy = self.remedies.probe(kind, endpoint, is_host_rejected=error.is_host_rejected)
-            code = f"{check.partition('-')[0]}-{error.kind}"
-            command = self.remedies.command(kind, endpoint)
-            return CheckOutcome("failed", error.words, error.evidence, remedy, error.phases, code=code, command=command)
+            return self._describe_failure(check, endpoint, error)
         status: CheckStatus = "warning" if result.warning else "ok"
         return CheckOutcome(
             status, result.words, result.evidence, result.remedy, result.phases, code=result.code, facts=result.facts
         )
 
+    def _describe_failure(self, check: str, endpoint: Endpoint, error: ProbeError) -> CheckOutcome:
+        # a timeout on an open connection proves as much as its closing does
+        kind = "closed" if error.kind == "timeout" and check != "tcp-connect" else error.kind
+        remedy = self.remedies.probe(kind, endpoint, is_host_rejected=error.is_host_rejected)
+        code = f"{check.partition('-')[0]}-{error.kind}"
+        command = self.remedies.command(kind, endpoint)
+        return CheckOutcome("failed", error.words, error.evidence, remedy, error.phases, code=code, command=command)
+
 
 def _is_settled(check: str, verdict: CheckOutcome, unchanged_seconds: float) -> bool:
     """Return whether an outcome is final, so that retrying would be pointless."""
-    if check in _READ_ONCE or verdict.code == _OUTSIDE:
+    if check in _READ_ONCE or verdict.code in (_OUTSIDE, FAMILY_UNTESTED):
         return True
     # Too few peers is worth retrying, because nodes reconnect within a minute after a gateway restart.
     if verdict.passed and verdict.code != "ledger-few-peers":

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from bevel_tui.reachability.check_kind import FAMILY_UNTESTED
 from bevel_tui.records.checks import CATEGORIES, CheckResult, CheckStatus
 
 #: the order of checks, from the address to the ledger; other IDs come last in their category
@@ -86,7 +87,7 @@ def cells(results: Iterable[CheckResult]) -> dict[str, dict[str, CheckStatus]]:
             states.setdefault(result.vantage, {})[result.cluster] = result.status
         elif result.vantage == "here" and result.id in _CONNECTION_CHECKS:
             here[result.cluster] = min(here.get(result.cluster, "skipped"), result.status, key=_BY_SEVERITY.index)
-            if (result.id, result.status) == ("tcp-connect", "skipped"):
+            if (result.id, result.status) == ("tcp-connect", "skipped") and result.code != FAMILY_UNTESTED:
                 unconnected.add(result.cluster)
     for cluster in unconnected:
         if here[cluster] == "ok":  # a DNS record alone does not show that the gateway can be reached

@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from itertools import takewhile
 from typing import get_args
 
+from bevel_tui.reachability.check_kind import FAMILY_UNTESTED
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.reachability.protocols.streams import FailureKind
 from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
@@ -145,7 +146,7 @@ def list_rows_by_origin(
     awaited = planned if is_running else ()
     by_origin: dict[str, list[CheckResult]] = {HERE: []} if awaited else {}
     for check in sorted(checks, key=lambda check: (check.vantage != HERE, check.vantage, check.cluster, place(check))):
-        if check.id != "ledger-works":
+        if check.id != "ledger-works" and check.code != FAMILY_UNTESTED:
             by_origin.setdefault(check.vantage, []).append(check)
     rows_by_origin: dict[str, list[HostRow]] = {}
     for origin, results in by_origin.items():

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import errno
 import json
 import socket
 import time
@@ -17,9 +18,11 @@ from bevel_tui.reachability.catalogue import BY_ID, page
 from bevel_tui.reachability.checks import check_cluster
 from bevel_tui.reachability.dns.answers import Server
 from bevel_tui.reachability.dns.resolver import Resolver
+from bevel_tui.reachability.protocols import address_families
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import ClusterFact, Endpoint, ObjectRef
+from bevel_tui.views.host_rows import list_rows_by_origin
 from tests.reachability.probes import PROBES
 
 GATEWAY = "192.0.2.10"
@@ -274,6 +277,31 @@ async def test_a_second_dead_address_fails_alone(world):
     choice = of(results, "tcp-choice")
     assert choice.facts["addresses"] == GATEWAY
     assert any(f"{GATEWAY}: tried at" in line and "connected at" in line for line in choice.evidence)
+
+
+class DialerWithoutIpv6(Dialer):
+    async def open(self, host, port, **options):
+        if ":" in host:
+            raise OSError(errno.ENETUNREACH, "Network is unreachable")
+        return await super().open(host, port, **options)
+
+
+@pytest.mark.parametrize(
+    ("has_route", "has_ipv4_record", "is_fault"), [(False, True, False), (True, True, True), (False, False, True)]
+)
+async def test_ipv6_is_untested_only_without_a_route_and_with_ipv4(
+    world, monkeypatch, has_route, has_ipv4_record, is_fault
+):
+    monkeypatch.setattr(address_families, "has_route", lambda _: has_route)  # a test cannot change the routing table
+    world.addresses = (GATEWAY, "2001:db8::1")
+    world.dns.zone("east.test", "* 120 IN AAAA 2001:db8::1\n" + (f"* 120 IN A {GATEWAY}\n" if has_ipv4_record else ""))
+    world.dialer = DialerWithoutIpv6(world.dialer.routes)
+    results = await world.check(RPC)
+    connection = of(results, "tcp-connect", "2001:db8::1:80")
+    expected = ("failed", "tcp-unreachable") if is_fault else ("skipped", "tcp-family-untested")
+    assert (connection.status, connection.code) == expected
+    (row,) = list_rows_by_origin(results)["here"]
+    assert row.outcome == ("failed" if is_fault else "ok")
 
 
 async def test_refused_ipv6_address_delays_a_client_only_briefly(world):

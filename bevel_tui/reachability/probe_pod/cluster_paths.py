@@ -18,6 +18,7 @@ from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns_records import is_ip, normalize_addresses
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostProbe, ProbeLog, Try
+from bevel_tui.reachability.protocols.address_families import name_family
 from bevel_tui.records.checks import FORWARDED_FACT, HOST_FACT, SOURCE_RANGES_FACT, CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
@@ -306,7 +307,7 @@ def _evaluate_path(
         )
         return CheckOutcome("warning", summary, tuple(remarks), remedy, code="path-other-address")
     if not wrong:
-        return CheckOutcome("ok", f"pods in {report.cluster} can reach the gateway in {to}")
+        return _describe_success(report.cluster, to, report.probe_log, here)
     sharing = [
         other_report.cluster
         for other_report in reports
@@ -319,6 +320,15 @@ def _evaluate_path(
     if pattern == "everywhere":
         remedy = f"First fix the problems that prevent this machine from reaching {to}."
     return CheckOutcome("failed", summary, evidence, remedy, code=f"path-{pattern}")
+
+
+def _describe_success(cluster: str, to: str, probe_log: ProbeLog, here: LocalResults) -> CheckOutcome:
+    summary = f"pods in {cluster} can reach the gateway in {to}"
+    addresses = (address for host in here.addresses for address in probe_log.names.get(host, ()))
+    untested = sorted(probe_log.untested.intersection(addresses))
+    if untested:
+        summary += f"; they have no {name_family(untested[0])}, so {', '.join(untested)} could not be tested"
+    return CheckOutcome("ok", summary)
 
 
 def _has_same_failures(wrong: Sequence[PodFailure], other: tuple[list[PodFailure], list[str]] | None) -> bool:

@@ -36,7 +36,8 @@ whole() { case "$1" in *:*) printf '[%s]:%s' "$1" "$2" ;; *) printf '%s:%s' "$1"
 connect() {
   ms=-
   if have nc && nc -h 2>&1 | grep -q -e '-z'; then
-    said=$(LC_ALL=C nc -w "$t" -vz "$2" "$1" 2>&1) && word=open || case "$said" in
+    # Alpine's nc only reports a refusal with the second -v
+    said=$(LC_ALL=C nc -w "$t" -vvz "$2" "$1" 2>&1) && word=open || case "$said" in
       *refused*) word=refused ;;
       *'timed out'*|*'in progress'*|'') word=timeout ;;
       *) word=unreachable ;;
@@ -44,16 +45,15 @@ connect() {
   else
     # curl stays connected until its time is over, so the first try is short
     for most in 0.5 "$t"; do
-      said=$(LC_ALL=C curl -sS -g -o /dev/null --connect-timeout "$most" -m "$most" -w ' %{time_connect}' \
+      said=$(LC_ALL=C curl -sSv -g -o /dev/null --connect-timeout "$most" -m "$most" -w '%{stderr} |%{time_connect}|' \
         "telnet://$(whole "$2" "$1")" </dev/null 2>&1)
       code=$?
-      took="${said##* }"
+      took="${said##* |}"; took="${took%%|*}"
       case "$code,$took" in 28,*[1-9]*) break ;; 28,*) ;; *) break ;; esac
     done
     case "$took" in
       *[1-9]*) word=open; ms=$(printf '%s' "$took" | awk '{ printf "%.0f", $1 * 1000 }') ;;
-      *) case "$code,$said" in 28,*) word=timeout ;; 7,*nreachable*) word=unreachable ;; 7,*) word=refused ;;
-           *) word=unreachable ;; esac ;;
+      *) case "$code,$said" in 28,*) word=timeout ;; 7,*refused*) word=refused ;; *) word=unreachable ;; esac ;;
     esac
   fi
   say tcp "$3" "$1" "$2" "$word" "$ms"
@@ -77,7 +77,7 @@ send() { # protocol, host, address, port, seconds; sets `word`, and `said` to cu
   case "$code,$1,$status" in
     *,50[234]) word=backend ;;
     *,[1-5]??) word=ok ;;
-    7,*) case "$said" in *nreachable*|*'No route'*) word=unreachable ;; *) word=refused ;; esac ;;
+    7,*) case "$said" in *refused*) word=refused ;; *) word=unreachable ;; esac ;;
     28,*) case "$1,$connected" in tcp,*[1-9]*) word=ok ;; *[1-9]*) word=silent ;; *) word=timeout ;; esac ;;
     # a server that demands a client certificate sends its own first
     35,*) case "$said" in *'(IN), TLS handshake, Certificate'*) word=ok ;; *) word=closed ;; esac ;;
@@ -169,6 +169,11 @@ trace() {
   say hop "$@" "$word"
 }
 [ -z "${PROBE_MACHINE:-}" ] || say machine "$PROBE_MACHINE"
+if [ -r /proc/net/route ]; then
+  grep -qv '^Iface' /proc/net/route || say missing IPv4
+  # the fourth column is the scope, which is 00 unless the address is loopback or link-local
+  grep -qs '^[^ ]* [^ ]* [^ ]* 00 ' /proc/net/if_inet6 || say missing IPv6
+fi
 count=0
 for target in "$@"; do
   case "$target" in @*) trace "$target" ;; *) look "$target" ;; esac &

@@ -8,9 +8,10 @@ nslookup, and nc or curl. Certificates are read with openssl, or else with curl 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Literal, get_args
 
+from bevel_tui.reachability.protocols.address_families import is_dual_stack, name_family
 from bevel_tui.records.text.shell import read_script
 from bevel_tui.records.trace import OUTCOME_WORDS, HopOutcome
 
@@ -104,6 +105,7 @@ class ProbeLog:
     - `complete` is true if the script ran to completion.
     - `resolver_failures` holds the hosts whose lookup failed for another reason than a missing record.
     - `machine` is the Kubernetes node that ran the pod.
+    - `untested` holds the addresses of dual-stack hosts whose family the pod cannot use. They have no results.
     """
 
     names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
@@ -114,6 +116,7 @@ class ProbeLog:
     hops: Mapping[HopProbe, HopOutcome] = field(default_factory=dict)
     resolver_failures: Mapping[str, HopOutcome] = field(default_factory=dict)
     machine: str = ""
+    untested: frozenset[str] = frozenset()
 
     def answers(self, host: str, port: int) -> list[str]:
         """Return the responses in `health` from all addresses of a host on the given port."""
@@ -129,6 +132,7 @@ def read(lines: Iterable[str]) -> ProbeLog:
     hops: dict[HopProbe, HopOutcome] = {}
     resolver_failures: dict[str, HopOutcome] = {}
     outcomes = {str(outcome): outcome for outcome in OUTCOME_WORDS}
+    missing_families: set[str] = set()
     machine = ""
     complete = False
     for line in lines:
@@ -152,6 +156,31 @@ def read(lines: Iterable[str]) -> ProbeLog:
                 resolver_failures[host] = outcomes[outcome]
             case ["machine", name]:
                 machine = name
+            case ["missing", family]:
+                missing_families.add(family)
             case ["end", _]:
                 complete = True
-    return ProbeLog(names, tcp, tls, complete, health, hops, resolver_failures, machine)
+    log = ProbeLog(names, tcp, tls, complete, health, hops, resolver_failures, machine)
+    return _omit_family(log, missing_families.pop()) if len(missing_families) == 1 else log
+
+
+def _omit_family(log: ProbeLog, family: str) -> ProbeLog:
+    """Remove the failures that only show that the pod cannot use `family`, if the host has the other family too."""
+    unreachable = {address for (_, _, address), word in log.tcp.items() if word == "unreachable"}
+    unusable = {address for address in unreachable if name_family(address) == family}
+    omitted: set[tuple[str, str]] = set()
+    for host, addresses in log.names.items():
+        if is_dual_stack(addresses):
+            omitted.update((host, address) for address in unusable.intersection(addresses))
+
+    def is_tested(host: str, _port: int, address: str) -> bool:
+        return (host, address) not in omitted
+
+    return replace(
+        log,
+        tcp={key: word for key, word in log.tcp.items() if is_tested(*key)},
+        tls={key: served for key, served in log.tls.items() if is_tested(*key)},
+        health={key: response for key, response in log.health.items() if is_tested(*key)},
+        hops={hop: outcome for hop, outcome in log.hops.items() if is_tested(hop.host, hop.port, hop.address)},
+        untested=frozenset(address for _, address in omitted),
+    )

@@ -7,9 +7,10 @@ The ConfigMap `bevel-tui-sandbox-inside` in kube-system overrides what pods in t
 injected with kubectl. These keys use glob patterns:
 
 - ``names`` has lines of the form ``PATTERN ADDRESS...``. With no address, the hostname does not resolve.
-- ``paths`` has lines of the form ``PATTERN refused|timeout|closed``, which are matched against ``address:port``.
+- ``paths`` has lines of the form ``PATTERN refused|timeout|closed|unreachable``, matched against ``address:port``.
 
 The key ``resolver`` (``no-resolver`` or ``no-upstream``) makes lookups fail. `faults/path_faults` adds more keys.
+Pods report that they have no IPv6, unless the key ``dual-stack`` exists.
 """
 
 from __future__ import annotations
@@ -48,6 +49,8 @@ async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], 
     own_pods = (Pod(pod) for pod in site.view.all("Pod") if spec in pod["spec"]["containers"])
     machine = next(own_pods, Pod()).pod_spec.node_name
     log(f"{MARK} machine {machine}")
+    if not InClusterFaults(site).has("dual-stack"):
+        log(f"{MARK} missing IPv6")
 
     async def run(argument: str) -> list[str]:
         if not argument.startswith("@"):

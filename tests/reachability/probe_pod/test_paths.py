@@ -10,7 +10,7 @@ from bevel_tui.reachability.catalogue import BY_ID
 from bevel_tui.reachability.ledger_agreement import compare_ledgers
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport, evaluate, questions, results_by_cluster
 from bevel_tui.reachability.probe_pod.job import job, longest_duration
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostProbe, ProbeLog
+from bevel_tui.reachability.probe_pod.script import MARK, TIMED_OUT, HostProbe, ProbeLog, read
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
@@ -254,3 +254,27 @@ def test_the_odd_ledger_is_named(answers, wanted):
             assert "do not delete anything" in result.remedy and result.command is None
         else:
             assert result.summary.startswith("all ") == (not wanted)
+
+
+@pytest.mark.parametrize(
+    ("missing", "over_ipv4", "over_ipv6", "blamed"),
+    [
+        ("IPv6", "open", "unreachable", []),
+        ("IPv4", "unreachable", "open", []),
+        ("", "open", "unreachable", ["2001:db8::2:443"]),
+        ("IPv6", "timeout", "unreachable", ["192.0.2.2:443"]),
+        ("IPv6", None, "unreachable", ["2001:db8::2:443"]),
+    ],
+)
+def test_a_family_that_pods_cannot_use_is_untested_if_the_host_has_another(missing, over_ipv4, over_ipv6, blamed):
+    states = {address: word for address, word in ((ADDRESS["west"], over_ipv4), ("2001:db8::2", over_ipv6)) if word}
+    lines = [f"missing {missing}", f"name {host('west')} {','.join(states)}"]
+    for address, word in states.items():
+        certificate = f"served {PRINT['west']}" if word == "open" else "closed -"
+        lines += [f"tcp {host('west')} 443 {address} {word} -", f"tls {host('west')} 443 {address} {certificate}"]
+    known = results_by_cluster(here("west"))
+    known["west"].addresses[host("west")] = tuple(states)
+    report = PodReport("east", read(f"{MARK} {line}" for line in lines))
+    _, path = evaluate([report], {"west": questions([endpoint("west")], known["west"])}, known)
+    assert path.status == ("failed" if blamed else "ok")
+    assert [address for address in ("192.0.2.2:443", "2001:db8::2:443") if address in str(path.evidence)] == blamed

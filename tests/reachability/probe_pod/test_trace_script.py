@@ -13,6 +13,7 @@ import sys
 import pytest
 
 from bevel_tui.reachability.probe_pod.script import SCRIPT, HopProbe, HostProbe, ProbeLog, read
+from tests import alpine
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux" or not shutil.which("curl"), reason="needs Linux and curl")
 HOST = "peer0.west.test"
@@ -21,9 +22,10 @@ LOOPBACK = "127.0.0.1"
 
 @pytest.fixture
 def image(tmp_path):
-    """The programs of an image without openssl. They come from BusyBox if it is installed."""
-    for program in ("awk", "base64", "cut", "date", "grep", "sed", "sha256sum", "sleep", "sort", "tr"):
-        (tmp_path / program).symlink_to(shutil.which("busybox") or shutil.which(program) or program)
+    """The programs of the tools image, which has no openssl."""
+    alpine.install_programs(
+        tmp_path, "awk", "base64", "cut", "date", "grep", "nc", "sed", "sha256sum", "sleep", "sort", "tr"
+    )
     for program in ("curl", "timeout"):  # BusyBox's timeout would run its own nslookup instead of the one on PATH
         (tmp_path / program).symlink_to(shutil.which(program))
     return tmp_path
@@ -33,7 +35,7 @@ async def run(image, *questions, seconds=30) -> ProbeLog:
     environment = {"PATH": str(image), "PROBE_TIMEOUT": str(seconds), "PROBE_MACHINE": "west-1"}
     arguments = [question.argument for question in questions]
     process = await asyncio.create_subprocess_exec(
-        "/bin/sh", "-c", SCRIPT, "probe", *arguments, env=environment, stdout=asyncio.subprocess.PIPE
+        *alpine.SHELL, "-c", SCRIPT, "probe", *arguments, env=environment, stdout=asyncio.subprocess.PIPE
     )
     output, _ = await process.communicate()
     return read(output.decode().splitlines())
@@ -77,6 +79,21 @@ async def test_a_server_that_sends_nothing_passes_only_as_a_tcp_route(image):
     with socket.create_server((LOOPBACK, 0)) as server:
         port = server.getsockname()[1]
         await assert_outcomes(image, {("tcp", port): "ok", ("tls", port): "silent", ("http", port): "silent"}, 3)
+
+
+@pytest.mark.parametrize("absent", ["nc", "curl"])
+async def test_either_program_tells_open_closed_and_filtered_ports_apart(image, absent):
+    (image / absent).unlink()
+    with (
+        socket.create_server((LOOPBACK, 0)) as listening,
+        socket.socket() as closed,
+        socket.create_server((LOOPBACK, 0), backlog=0) as full,
+        socket.create_connection(full.getsockname()),
+    ):
+        closed.bind((LOOPBACK, 0))
+        tries = tuple(("tcp", each.getsockname()[1]) for each in (listening, closed, full))
+        log = await run(image, HostProbe(LOOPBACK, tries), seconds=2)
+    assert list(log.tcp.values()) == ["open", "refused", "timeout"]
 
 
 async def test_dropped_packets_are_a_timeout(image):
