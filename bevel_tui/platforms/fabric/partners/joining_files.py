@@ -29,6 +29,10 @@ _SCRIPT = """\
 set -e
 here=$(cd "$(dirname "$0")" > /dev/null && pwd)
 """
+#: `peer version` only describes the client, so the script cannot check this [fabric: core/peer/peer.go]
+_VERSION_NOTICE = (
+    "echo 'Your peer needs Fabric 2.5 or later (capability V2_5). An older one crashes when it joins.' >&2\n"
+)
 
 
 def list_partner_folders(network: Network) -> dict[str, tuple[ExternalOrganization, Channel]]:
@@ -61,6 +65,7 @@ async def read_partner_files(network: Network, access: ContractAccess, folder: s
         "orderer-ca.crt": await _bundle_authorities(network, access, view.orderers),
         "peer-ca.crt": await _bundle_authorities(network, access, members),
         "join.sh": _SCRIPT.format(purpose=f"Joins channel {channel.name}.")
+        + _VERSION_NOTICE
         + f'peer channel fetch 0 "$here/genesis.block" -c {channel.name} {orderer_options}\n'
         + 'peer channel join -b "$here/genesis.block"\n',
     }
