@@ -31,6 +31,14 @@ def ensure_home() -> None:
         os.environ["HOME"] = folder.name
 
 
+def expand_home(path: str | Path) -> Path:
+    """Expand a leading ``~`` or ``~user``. As in a shell, an unknown user's name stays as it is."""
+    try:
+        return Path(path).expanduser()
+    except (RuntimeError, ValueError):
+        return Path(path)
+
+
 def settings_file() -> Path:
     """Return the path of the user's settings file, ``$XDG_CONFIG_HOME/bevel-tui/config.yaml``."""
     from platformdirs import user_config_path  # this import takes 15 ms

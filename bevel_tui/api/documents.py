@@ -6,6 +6,8 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from bevel_tui.locations import expand_home
+
 if TYPE_CHECKING:
     from bevel_tui.network.bevel_yaml.read import Imported
     from bevel_tui.network.bevel_yaml.write import Exported
@@ -73,14 +75,14 @@ def import_network_yaml(path: Path, options: ImportOptions | None = None) -> Imp
 
     def read_file(name: str) -> str | None:
         try:
-            file = path.parent / Path(name).expanduser()
+            file = path.parent / expand_home(name)
             return read_text(file) if file.is_file() else None
-        except (BevelError, OSError, RuntimeError):
+        except (BevelError, OSError):
             return None
 
     options = replace(
         options or Options(),
-        exists=lambda name: Path(name).expanduser().exists(),
+        exists=lambda name: expand_home(name).exists(),
         read_file=read_file,
         folder=path.parent,
     )

@@ -22,6 +22,7 @@ from bevel_tui.cli.common.output_file import write_output
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.output.text_stream import TextStream, print_text
+from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
@@ -219,7 +220,7 @@ def _read_transient(entry: str) -> tuple[str, bytes]:
     if not value.startswith("@"):
         return key, value.encode(errors="surrogateescape")
     try:
-        return key, text_files.read_bytes(Path(value[1:]).expanduser(), _MAX_TRANSIENT)
+        return key, text_files.read_bytes(expand_home(value[1:]), _MAX_TRANSIENT)
     except (OSError, text_files.TooLargeError) as error:
         reason = getattr(error, "strerror", None) or f"it is {error}"
         raise click.UsageError(f"--transient {key}: {value[1:]} cannot be read: {reason}.") from None

@@ -12,7 +12,6 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import aclosing, asynccontextmanager
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import click
@@ -28,6 +27,7 @@ from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.clusters.shared_connections import end_observation
+from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.views.confirmation_text import size
 
@@ -249,5 +249,5 @@ def _require_chart_source(charts: str | None) -> None:
     from bevel_tui.clusters.helm.chart_sources import parse
 
     folder = parse(charts).path
-    if folder is not None and not Path(folder).expanduser().exists():
+    if folder is not None and not expand_home(folder).exists():
         raise BevelError(Code.CHART_MISSING, f"The chart folder or archive {folder} does not exist.")

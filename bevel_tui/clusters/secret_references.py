@@ -11,9 +11,9 @@ import json
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from pathlib import Path
 from typing import Any
 
+from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.masking.known_secrets import register_secret
 from bevel_tui.records.steps import DnsStep, KeysStep, ReleaseStep, SecretStep, SecretValue, Step, find_placeholders
@@ -145,7 +145,7 @@ def _look_up(reference: SecretValue) -> str:
             raise LookupError(f"environment variable {reference.env} is not set")
         register_secret(value)
         return value
-    path = Path(reference.file or "").expanduser()
+    path = expand_home(reference.file or "")
     try:
         text = text_files.read_text(path, MAX_SIZE)
     except text_files.NotTextError as error:

@@ -20,6 +20,7 @@ from typing import Any, Self
 
 from pydantic_core import core_schema
 
+from bevel_tui.locations import expand_home
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text import bounded_parsers, text_files
 
@@ -79,7 +80,7 @@ class PartnerFile:
         if path.lstrip().startswith("{"):
             raise ValueError("must be the path of a file, not its content")
         try:
-            location = folder / Path(path).expanduser()
+            location = folder / expand_home(path)
             if not location.is_file():  # a pipe could block forever
                 raise ValueError(f"there is no file at {printable(str(location.absolute()), 300)}")
             text = text_files.read_text(location, MAX_FILE_SIZE)
@@ -87,8 +88,8 @@ class PartnerFile:
             raise ValueError(f"{name} is {error}, which is the limit") from None
         except text_files.NotTextError as error:
             raise ValueError(f"{name} {error}") from None
-        except (OSError, RuntimeError) as error:  # RuntimeError means that ~user does not exist
-            raise ValueError(f"{name} cannot be read: {getattr(error, 'strerror', error)}") from None
+        except OSError as error:
+            raise ValueError(f"{name} cannot be read: {error.strerror}") from None
         return cls.parse(text, path)
 
     @classmethod
@@ -106,7 +107,8 @@ class PartnerFile:
 
     def _refuse_other_file(self, folder: Path) -> None:
         """Raise ValueError if the user has replaced the file, which the embedded copy would silently override."""
-        if os.path.isfile(folder / self.path) and not self._is_stored_at(self.path, folder):  # noqa: PTH113 - it never raises
+        location = folder / expand_home(self.path)
+        if os.path.isfile(location) and not self._is_stored_at(self.path, folder):  # noqa: PTH113 - it never raises
             raise ValueError(
                 f"has an embedded copy that differs from the file {printable(self.path, 200)}. To use the file, replace "
                 'the field\'s value with its path; to use the copy, set `path: ""`'

@@ -8,6 +8,8 @@ from contextlib import suppress
 from pathlib import Path
 from urllib.parse import unquote
 
+from bevel_tui.locations import expand_home
+
 
 def read_typed_path(text: str) -> Path:
     """Parse user input as a path, removing any shell quoting unless a file with that literal name exists."""
@@ -17,4 +19,4 @@ def read_typed_path(text: str) -> Path:
             (text,) = shlex.split(text)
         if text.startswith("file:///"):
             text = unquote(text.removeprefix("file://"))
-    return Path(os.path.expanduser(text))  # noqa: PTH111 - pathlib raises an error for an unknown user
+    return expand_home(text)

@@ -8,6 +8,7 @@ from typing import Any
 import click
 
 from bevel_tui.cli.common import options
+from bevel_tui.cli.common.path_options import expand_path_options
 from bevel_tui.cli.common.run_settings import require_valid_settings
 
 #: Help headings for the shared options, each with its options in order.
@@ -58,6 +59,10 @@ class GroupedCommand(click.Command):
         """Return the command's own parameters, followed by `--debug` and `--help`."""
         parameters = super().get_params(ctx)
         return [*parameters[: len(self.params)], _DEBUG, *parameters[len(self.params) :]]
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Parse the arguments, with ``~`` expanded in the options that take a path."""
+        return super().parse_args(ctx, expand_path_options(self.params, args))
 
     def invoke(self, ctx: click.Context) -> Any:
         """Run the command, then report any bugs in its background tasks."""

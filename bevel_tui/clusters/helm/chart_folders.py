@@ -10,6 +10,7 @@ from typing import TypeVar
 from urllib.parse import unquote
 
 from bevel_tui.clusters.helm.subcharts import Dependency, gather
+from bevel_tui.locations import expand_home
 from bevel_tui.records.chart_files import Tree, read_archive, read_folder, read_metadata
 
 Place = TypeVar("Place", str, Path)
@@ -50,7 +51,7 @@ class FolderSource:
     """Finds charts under a folder. All methods are blocking, so call them in a thread."""
 
     def __init__(self, root: Path) -> None:
-        self.root = root.expanduser().absolute()
+        self.root = expand_home(root).absolute()
         self.label = f"path:{self.root}"
 
     def read(self, name: str, version: str) -> Tree:

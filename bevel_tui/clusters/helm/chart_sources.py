@@ -33,6 +33,7 @@ from bevel_tui.clusters.helm.generated_charts import chart_of
 from bevel_tui.clusters.helm.oci_registry import OciSource
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.gateways.chart_versions import CHARTS
+from bevel_tui.locations import expand_home
 from bevel_tui.network.model import ChartSource
 from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.records.chart_files import Tree, digest
@@ -162,7 +163,7 @@ class ChartLocator:
 
     def _make_source(self, where: ChartSource) -> ChartLocation:
         if where.path is not None:
-            path = Path(where.path).expanduser().absolute()
+            path = expand_home(where.path).absolute()
             return ArchiveSource(str(path), partial(_read_file, path)) if path.is_file() else FolderSource(path)
         if where.repository is None:
             return OciSource(str(where.oci), cache=self._cache)

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from bevel_tui.clusters.helm.driver import HelmDriver
+from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
 
 #: ``cli``, ``sdk`` or the path of a helm binary
@@ -48,4 +49,4 @@ async def choose(prefer: str | None = None, *, environ: Mapping[str, str] | None
 
 
 def _absolute_path(path: str) -> Path:
-    return Path(path).expanduser().absolute()
+    return expand_home(path).absolute()

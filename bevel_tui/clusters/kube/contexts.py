@@ -20,6 +20,7 @@ from typing import Any, NamedTuple
 
 from bevel_tui import locations
 from bevel_tui.clusters.kube.server_kubeconfigs import advise_missing_kubeconfig, advise_private_copy
+from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import printable
@@ -103,7 +104,7 @@ class ContextChoice(NamedTuple):
         """Return a normalized choice, so that naming the default kubeconfig explicitly is the same as omitting it."""
         if not kubeconfig:
             return cls(context)
-        path = Path(kubeconfig).expanduser().absolute()
+        path = expand_home(kubeconfig).absolute()
         return cls(context) if kubeconfig_paths() == (path,) else cls(context, str(path))
 
 
@@ -201,15 +202,11 @@ def kubeconfig_paths(explicit: str | None = None) -> tuple[Path, ...]:
     """
     locations.ensure_home()
     if explicit:
-        return (_expand_home(explicit),)
+        return (expand_home(explicit),)
     path_list = os.environ.get("KUBECONFIG", "")
-    paths = tuple(_expand_home(p) for p in path_list.split(os.pathsep) if p)
+    paths = tuple(expand_home(p) for p in path_list.split(os.pathsep) if p)
     local_paths = sorted(locations.local_networks().glob(f"*/{locations.LOCAL_KUBECONFIG}"))
     return tuple(dict.fromkeys((*(paths or (Path.home() / ".kube" / "config",)), *local_paths)))
-
-
-def _expand_home(text: str) -> Path:
-    return Path(os.path.expanduser(text))  # noqa: PTH111 - pathlib raises an error for an unknown user
 
 
 def read(explicit: str | None = None) -> Kubeconfig:

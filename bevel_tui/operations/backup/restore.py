@@ -10,7 +10,6 @@ import asyncio
 import contextlib
 from collections.abc import Callable, Collection
 from functools import partial
-from pathlib import Path
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
@@ -18,6 +17,7 @@ from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.search_sites import list_site_readers, search_sites
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
+from bevel_tui.locations import expand_home
 from bevel_tui.operations.backup import vault_secrets
 from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.backup_source import describe_origin
@@ -124,7 +124,7 @@ def find_saved_kubeconfig(backup: Backup) -> str | None:
     with contextlib.suppress(BevelError, OSError):
         for cluster in read_deployed_network(backup).clusters:
             path = cluster.kubeconfig
-            if cluster.name == backup.cluster and path and Path(path).expanduser().is_file():
+            if cluster.name == backup.cluster and path and expand_home(path).is_file():
                 return path
     return None
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
+from bevel_tui.locations import expand_home
 from bevel_tui.platforms.common.module_protocols import PublicText
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -40,7 +41,7 @@ def _build_port_forward(endpoint: Endpoint, cluster: Cluster) -> list[str]:
     service, _, namespace = host.partition(".")
     return [
         "kubectl",
-        *(["--kubeconfig", str(Path(cluster.kubeconfig).expanduser().absolute())] if cluster.kubeconfig else []),
+        *(["--kubeconfig", str(expand_home(cluster.kubeconfig).absolute())] if cluster.kubeconfig else []),
         "--context",
         cluster.context,
         "-n",

@@ -10,7 +10,7 @@ import re
 from functools import cache
 from pathlib import Path
 
-from bevel_tui.locations import find_local_kubeconfig
+from bevel_tui.locations import expand_home, find_local_kubeconfig
 
 #: characters that need no quotes in POSIX shells and PowerShell
 _WORD = re.compile(r"[A-Za-z0-9_./:=+%-][A-Za-z0-9_./:=+%@-]*")
@@ -66,8 +66,14 @@ def helm(context: str | None, namespace: str | None = None, *, kubeconfig: str |
 
 
 def _start_command(tool: str, flag: str, context: str | None, namespace: str | None, kubeconfig: str | None) -> str:
-    options = (("--kubeconfig", kubeconfig or find_local_kubeconfig(context or "")), (flag, context), ("-n", namespace))
+    file = _expand_for_tool(kubeconfig) if kubeconfig else find_local_kubeconfig(context or "")
+    options = (("--kubeconfig", file), (flag, context), ("-n", namespace))
     return " ".join([tool, *(f"{name} {quoted(value)}" for name, value in options if value)])
+
+
+def _expand_for_tool(path: str) -> str:
+    """Expand ``~``, because the shell does not do so in quotes, and neither do kubectl and Helm."""
+    return str(expand_home(path)) if path.startswith("~") else path
 
 
 def in_context(text: str, context: str) -> str:
@@ -87,6 +93,8 @@ def use_kubeconfig(text: str, kubeconfig: str | None) -> str:
     """
     if kubeconfig:
         for tool, option in (("kubectl", "--context"), ("helm", "--kube-context")):
-            text = text.replace(f"{tool} {option}", f"{tool} --kubeconfig {quoted(kubeconfig)} {option}")
+            text = text.replace(
+                f"{tool} {option}", f"{tool} --kubeconfig {quoted(_expand_for_tool(kubeconfig))} {option}"
+            )
         text = text.replace("KEY-FILE --context", f"KEY-FILE --kubeconfig {quoted(kubeconfig)} --context")
     return text

@@ -15,6 +15,7 @@ from textual.screen import ModalScreen
 from textual.widgets import Input, Static
 from textual.widgets.option_list import Option
 
+from bevel_tui.locations import expand_home
 from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.widgets.dialog import link_keys
 from bevel_tui.ui.widgets.options import DescribedOptions, OptionEntry
@@ -25,7 +26,7 @@ def _match_files(text: str) -> tuple[str, list[str]]:
 
     If the only match is a folder, its name ends with a slash.
     """
-    typed = Path(os.path.expanduser(text))  # noqa: PTH111 - pathlib raises an error for an unknown user
+    typed = expand_home(text)
     folder, start = (typed, "") if text.endswith(os.sep) else (typed.parent, typed.name)
     try:
         paths = sorted(path for path in folder.iterdir() if path.name.startswith(start))
