@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from bevel_tui.platforms.common.versions.data_versions import ImageChange, compare_images
-from bevel_tui.records.effects import Effect, make_effect
+from bevel_tui.records.effects import Effect, Fact, make_effect
 from bevel_tui.records.text.enumerations import join_names
 
 #: the ``--allow-destructive`` value that lets an older version open newer data
@@ -56,7 +56,9 @@ class NodeChange:
     workloads: tuple[str, ...] = ()
 
 
-def list_node_effects(nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]] = ()) -> Iterator[Effect]:
+def list_node_effects(
+    nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]] = (), *, joins_chain: bool = False
+) -> Iterator[Effect]:
     """Yield one effect for each action and role, followed by one for each version change.
 
     Each lane in `lanes` contains the step IDs of nodes that restart one at a time. A node that is not in any lane does
@@ -79,7 +81,7 @@ def list_node_effects(nodes: Sequence[NodeChange], lanes: Sequence[Collection[st
         for key in dict.fromkeys(_list_image_changes(node)):
             nodes_by_change.setdefault(key, []).append(node)
     for (change, is_certain), group in nodes_by_change.items():
-        yield _describe_image_change(change, group, is_certain=is_certain)
+        yield _describe_image_change(change, group, is_certain=is_certain, joins_chain=joins_chain)
 
 
 def _describe_action(action: NodeAction, nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]]) -> str:
@@ -130,7 +132,9 @@ def _list_image_changes(node: NodeChange) -> Iterator[tuple[ImageChange, bool]]:
             yield min(changes, key=lambda pair: (not pair[1], pair[0].is_converting))
 
 
-def _describe_image_change(change: ImageChange, nodes: Sequence[NodeChange], *, is_certain: bool) -> Effect:
+def _describe_image_change(
+    change: ImageChange, nodes: Sequence[NodeChange], *, is_certain: bool, joins_chain: bool
+) -> Effect:
     program = change.program
     node_names = _format_nodes(nodes)
     if change.is_downgrade and change.conversion:
@@ -138,12 +142,12 @@ def _describe_image_change(change: ImageChange, nodes: Sequence[NodeChange], *, 
             history = f"{change.old}, which may be newer, {'has' if is_certain else 'may have'} run with this data"
         else:
             history = f"{change.old} {'has' if is_certain else 'may have'} run with this data"
-        sentence = (
-            f"{program} cannot be downgraded to {change.new} on {node_names}: {change.conversion}, and {history}. "
-            "Rolling back requires a backup with volumes from before the upgrade"
-        )
+        sentence = f"{program} cannot be downgraded to {change.new} on {node_names}: {change.conversion}, and {history}"
         result = f"downgraded {program} on {node_names} to {change.new}, although {history}"
-        return make_effect("data-too-new", program, sentence, "risk", VERSION, result=result)
+        if not joins_chain:
+            sentence += ". Rolling back requires a backup with volumes from before the upgrade"
+        effect = make_effect("data-too-new", program, sentence, "risk", VERSION, result=result)
+        return replace(effect, facts=Fact.JOINED_CHAIN) if joins_chain else effect
     versions = f"{program} on {node_names} from {change.old} to {change.new}"
     code = "data-converted" if change.is_converting else "upgrade"
     if change.conversion and change.is_unknown:

@@ -11,14 +11,19 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.preset_env import list_main_containers
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.node_options import OptionRule, Section, find_option_rules
-from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
+from bevel_tui.platforms.common.versions.image_tags import read_name_and_tag
+from bevel_tui.platforms.common.versions.supported_node_versions import Version, parse_version
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network
+from bevel_tui.records.objects import Workload
 from bevel_tui.records.pods import Role
 from bevel_tui.records.preset_problem import YamlPath, format_path
-from bevel_tui.records.steps import Step
+from bevel_tui.records.steps import ReleaseStep, Step
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,10 +67,24 @@ def find_collisions(network: Network, steps: Iterable[Step]) -> list[OptionColli
     for step in select_releases(steps):
         if not step.managed or step.id not in roles:
             continue
-        for option in _list_options(network, step.cluster, roles[step.id]):
-            rules = find_option_rules(network, step, option.section, option.name, option.value)
+        options = _list_options(network, step.cluster, roles[step.id])
+        version = _read_version(network, step) if options else None
+        for option in options:
+            rules = find_option_rules(version, step, option.section, option.name, option.value)
             collisions += [OptionCollision(option, rule) for rule in rules if rule.outcome != "tunes"]
     return list(dict.fromkeys(collisions))
+
+
+def _read_version(network: Network, step: ReleaseStep) -> Version | None:
+    """Return `platform.version`, or the version of the node's image if the preset replaces it with a newer one."""
+    version = parse_version(network.platform.read_version())
+    if version is None:
+        return None
+    for workload, container in list_main_containers([Workload(each) for each in manifests(step)]):
+        if not workload.startswith(MANAGER_PREFIX):
+            _, tag = read_name_and_tag(container.image)
+            version = max(version, parse_version(tag) or version)
+    return version
 
 
 def _list_options(network: Network, cluster: str, role: Role) -> list[StatedOption]:

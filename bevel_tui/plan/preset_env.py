@@ -12,7 +12,7 @@ from dataclasses import replace
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.pod_settings import plan_secret_beside
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, POD_POLICY, extend_policy, find_purpose, read_policy
-from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
+from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles, read_preset_env
 from bevel_tui.platforms.common.release_steps import secret_reference
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
 from bevel_tui.records.errors import BevelError, Code
@@ -43,12 +43,6 @@ def add_preset_env(network: Network, steps: Iterable[Step]) -> list[Step]:
     return changed_steps
 
 
-def read_preset_env(network: Network, cluster: str, role: Role) -> Stated:
-    """Return the environment variables that the preset sets for a role in a cluster."""
-    places = (network.pods.roles.get(role), network.cluster(cluster).pods.roles.get(role))
-    return {name: value for place in places if place is not None for name, value in place.env.items()}
-
-
 def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step]:
     """Return the release with its variables added, preceded by a Secret step if it needs one."""
     for_node = {**read_preset_env(network, step.cluster, role), **step.env}
@@ -59,7 +53,7 @@ def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step
     secret_name = f"{step.release}-env"
     variables = dict(read_policy(step.values).get("variables", {}))
     secrets: dict[str, SecretValue] = {}
-    for workload, container in _list_main_containers(objects):
+    for workload, container in list_main_containers(objects):
         is_manager = role == "member" and workload.startswith(MANAGER_PREFIX)
         stated = for_manager if is_manager else for_node
         name = container.name
@@ -84,7 +78,7 @@ def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step
     return [secret, replace(step, needs=(*step.needs, secret.id), env_secret=reference)]
 
 
-def _list_main_containers(objects: Sequence[Workload]) -> Iterator[tuple[str, ContainerSpec]]:
+def list_main_containers(objects: Sequence[Workload]) -> Iterator[tuple[str, ContainerSpec]]:
     """Yield the name and main container of each long-running workload."""
     for workload in objects:
         for container in workload.pod_spec.containers:

@@ -105,6 +105,8 @@ class Fact(Flag):
     NEEDS_ALL_VALIDATORS = auto()
     #: an interrupted run has already begun the change
     BEGUN = auto()
+    #: the nodes follow a chain that partners run, so they can download it again
+    JOINED_CHAIN = auto()
 
 
 @dataclass(frozen=True, slots=True)

@@ -157,4 +157,4 @@ def test_every_option_of_the_charts_has_a_rule(ledger, tmp_path):
     for step, objects in zip(steps, rendered, strict=True):
         always_refused = set(list_variables(manifests(step), with_scripts=False))
         names = set(list_variables(objects, with_scripts=True)) - always_refused
-        assert {name for name in names if not find_option_rules(network, step, "env", name, None)} == set(), step.chart
+        assert {name for name in names if not find_option_rules(None, step, "env", name, None)} == set(), step.chart

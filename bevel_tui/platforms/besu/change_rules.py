@@ -138,6 +138,8 @@ def _find_stalled_vote(recorded_state: PermanentFacts, absent: list[Member]) -> 
 
 def _find_version_obstacle(recorded_state: PermanentFacts, wanted: Network) -> str | None:
     """Return the reason why the running nodes cannot switch to the Besu version of `wanted`, or None if they can."""
+    if wanted.platform.joins_chain:  # the partners run the validators, and our nodes can download the chain again
+        return None
     # nodes that never started have no data
     started = [
         read_version(network)

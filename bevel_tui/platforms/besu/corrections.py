@@ -22,6 +22,7 @@ from bevel_tui.platforms.ethereum.patch_names import (
     PEER_NAMES,
     RELAXED_LIVENESS,
     SAVED_POOL,
+    SEQUENCED_POOL,
     SETTINGS_CHECKSUM,
     STARTUP_PROBE,
 )
@@ -85,7 +86,9 @@ def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera
     step = _add_patches(SAFE_BASE64, step, JAVA_BASE64)
     step = _add_patches(LATE_DNS, step, PEER_NAMES)
     step = correct_node_js(step)
-    needed_patches = (NO_BALANCE_CHECK,) if versions.requires_balance(versions.read_version(network)) else ()
+    # only the layered pool has the balance check and accepts its option
+    checks_balance = versions.requires_balance(versions.read_version(network)) and SEQUENCED_POOL not in step.patches
+    needed_patches = (NO_BALANCE_CHECK,) if checks_balance else ()
     return _add_patches(FREE_GAS, step, *needed_patches)
 
 

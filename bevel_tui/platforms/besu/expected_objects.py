@@ -38,6 +38,7 @@ from bevel_tui.platforms.ethereum.patch_names import (
     NO_BALANCE_CHECK,
     PEERS_VARIABLE,
     RELAXED_LIVENESS,
+    SEQUENCED_POOL,
     SETTINGS_CHECKSUM,
     STARTUP_PROBE,
 )
@@ -152,12 +153,13 @@ def _list_apis(chart: Chart, interface: str) -> str:
 
 
 def _config_toml(chart: Chart, privacy: bool) -> str:
+    capacity = f"tx-pool-layer-max-capacity={chart.text('node.besu.txPool.maxCapacity', '12')}"
     lines = [
         'data-path="/data/besu"',
         *(['data-storage-format="FOREST"'] if versions.FOREST in chart.step.patches else []),
         'genesis-file="/etc/genesis/genesis.json"',
         'node-private-key-file="/keys/nodekey"',
-        f"tx-pool-layer-max-capacity={chart.text('node.besu.txPool.maxCapacity', '12')}",
+        *([] if SEQUENCED_POOL in chart.step.patches else [capacity]),
         f"discovery-enabled={chart.text('node.besu.p2p.discovery', 'false')}",
         'static-nodes-file="/config/static/static-nodes.json"',
         *(allowlist.LOOPBACK_ONLY if allowlist.PEER_FILTER in chart.step.patches else ["p2p-port=30303"]),

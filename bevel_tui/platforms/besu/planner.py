@@ -18,6 +18,7 @@ from bevel_tui.platforms.besu.membership import plan_membership
 from bevel_tui.platforms.besu.partners import external_nodes, joined_chain
 from bevel_tui.platforms.besu.patches import table
 from bevel_tui.platforms.besu.storage_format import ARCHIVE_VARIABLES
+from bevel_tui.platforms.besu.transaction_pool import has_sequenced_pool
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import Ports, founder, is_joining
@@ -110,6 +111,7 @@ class _BesuPlanner(EthereumPlanner):
             table.CHANGED_GAS_LIMIT: read_history(self.recorded_state).has_gas_target,
             table.CURRENT_DEFAULTS: self.network.has_current_defaults,
             table.SHORT_NAMES: has_short_names(self.network),
+            table.SEQUENCED: has_sequenced_pool(self.network, organization.cluster, _choose_role(release)),
         }
 
     def node(self, organization: Organization, release: NamedRelease, needs: tuple[str, ...]) -> ReleaseStep:
@@ -118,8 +120,7 @@ class _BesuPlanner(EthereumPlanner):
             return step
         if release.role == "member" and release.index + 1 in besu_roles(organization).archive_members:
             step = replace(step, env=ARCHIVE_VARIABLES)
-        role: Role = "validator" if release.role == "validator" else "member"
-        return correct_node(self.network, step, role, has_tessera=has_tessera(self.network, release))
+        return correct_node(self.network, step, _choose_role(release), has_tessera=has_tessera(self.network, release))
 
     def adapt_genesis(self, step: ReleaseStep) -> ReleaseStep:
         if self.besu.genesis and not step.files:
@@ -210,6 +211,10 @@ class _BesuPlanner(EthereumPlanner):
             Produced(self.locate(organization, "Secret", f"{name}-keys"), keys.NAMES, keys.PRIVATE_NAMES, keep=True),
             Produced(self.locate(organization, "ConfigMap", f"{name}-address"), ("address",)),
         )
+
+
+def _choose_role(release: NamedRelease) -> Role:
+    return "validator" if release.role == "validator" else "member"
 
 
 def _drop_cpu_limit(values: Mapping[str, Any]) -> dict[str, object]:

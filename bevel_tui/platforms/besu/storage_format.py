@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 _VARIABLE = "BESU_DATA_STORAGE_FORMAT"
 #: Forest keeps every state, and a node with its own genesis file replays all blocks [besu: BesuCommand.java]
 ARCHIVE_VARIABLES = {_VARIABLE: "FOREST"}
-_FOREST_PROFILES = ("ENTERPRISE", "PRIVATE")
+PRIVATE_PROFILES = ("ENTERPRISE", "PRIVATE")
 
 
 def read_storage_format(pod: PodSpec, patches: Collection[str]) -> StorageFormat | None:
@@ -34,7 +34,7 @@ def read_storage_format(pod: PodSpec, patches: Collection[str]) -> StorageFormat
     if _VARIABLE in variables:
         name = variables[_VARIABLE]
         return StorageFormat(name, is_explicit=True, detected=detected) if name else None
-    if versions.FOREST in patches or variables.get("BESU_PROFILE") in _FOREST_PROFILES:
+    if versions.FOREST in patches or variables.get("BESU_PROFILE") in PRIVATE_PROFILES:
         return StorageFormat("FOREST")
     version = parse_version(read_name_and_tag(container.image)[1])
     if version is None:

@@ -6,6 +6,7 @@ from typing import cast, get_args
 
 from bevel_tui.platforms.common.organizations import identify_release
 from bevel_tui.platforms.names_and_ports import nodes
+from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network
 from bevel_tui.records.pods import Role
 
@@ -22,3 +23,9 @@ def find_roles(network: Network) -> dict[str, Role]:
         for organization, release in nodes(network)
         if release.role in _ROLES
     }
+
+
+def read_preset_env(network: Network, cluster: str, role: Role) -> dict[str, str | SecretRef]:
+    """Return the environment variables that the preset sets for a role in a cluster."""
+    places = (network.pods.roles.get(role), network.cluster(cluster).pods.roles.get(role))
+    return {name: value for place in places if place is not None for name, value in place.env.items()}

@@ -27,6 +27,7 @@ from bevel_tui.platforms.ethereum.patch_names import (
     PEERS_VARIABLE,
     RELAXED_LIVENESS,
     SAVED_POOL,
+    SEQUENCED_POOL,
     SETTINGS_CHECKSUM,
     SHORT_ENODE,
     STARTUP_PROBE,
@@ -247,6 +248,12 @@ def add_startup_probe(tree: Tree) -> Tree:
 def save_pending_transactions(tree: Tree) -> Tree:
     """Make a node save its pending transactions to its volume on shutdown. [besu-node/templates/node-statefulset.yaml]"""
     return _replace_if_found(tree, _NODE, _START, r"\1export BESU_TX_POOL_ENABLE_SAVE_RESTORE=true\n\g<0>")
+
+
+@define_patch(SEQUENCED_POOL, "besu-node")
+def drop_layered_pool_option(tree: Tree) -> Tree:
+    """Remove the option that Besu rejects with the sequenced pool. [besu-node/templates/besu-config-configmap.yaml]"""
+    return _replace_if_found(tree, _CONFIG, r"^ +tx-pool-layer-max-capacity=.*\n", "")
 
 
 @define_patch(JAVA_BASE64, "besu-node", after=(STOP_SIGNAL, SAVED_POOL))

@@ -16,6 +16,7 @@ CURRENT_DEFAULTS = "current defaults"
 ADDITIONS = "additions to the genesis"
 CHANGED_RULES = "changed rules"
 CHANGED_GAS_LIMIT = "changed gas limit"
+SEQUENCED = "sequenced pool"
 SHORT_NAMES = "short names"
 _FOR_VERSIONS = (versions.CURRENT_OPTIONS, versions.NO_PRIVACY_APIS, versions.FOREST, versions.LEGACY_ENCODING)
 
@@ -39,4 +40,5 @@ NODE_ROWS: tuple[Row, ...] = (
     (patch_names.CHAIN_RULES, CHANGED_RULES),
     (patch_names.GAS_TARGET, CHANGED_GAS_LIMIT),
     (patch_names.SHORT_ENODE, INTERNAL, SHORT_NAMES),
+    (patch_names.SEQUENCED_POOL, SEQUENCED),
 )

@@ -12,6 +12,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from bevel_tui.platforms.common.node_options import list_dropped_variables
 from bevel_tui.platforms.common.versions.supported_node_versions import Limit, Version, format_version, parse_version
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
@@ -91,13 +92,27 @@ def describe_advisories(network: Network) -> str:
         return ""
     title = _load_facts()[network.platform.type]["title"]
     current = read_current(network.platform.type)
-    blocking_limit = _find_limit(network, split_version(current))
-    remedy = (
-        f"Set platform.version to {current}, and deploy"
-        if blocking_limit is None
-        else f"Upgrading cannot fix this: {blocking_limit.reason}"
-    )
+    remedy = _advise_upgrade(network, split_version(current))
     return f"{title} {network.platform.read_version()} has security advisories, such as {', '.join(names)}. {remedy}."
+
+
+def _advise_upgrade(network: Network, target: Version) -> str:
+    blocking_limit = _find_limit(network, target)
+    if blocking_limit is not None:
+        return f"Upgrading cannot fix this: {blocking_limit.reason}"
+    version = format_version(target)
+    dropped = ", ".join(_list_dropped_settings(network, target))
+    if dropped and network.platform.joins_chain:
+        return f"{version} has the fixes, but ignores {dropped}. Ask the chain's operators which version to run"
+    if dropped:
+        return f"{version} has the fixes, but ignores {dropped}. Replace that protection before you upgrade"
+    if network.platform.joins_chain:
+        return f"Ask the chain's operators whether they support {version}, which has the fixes"
+    return f"Set platform.version to {version}, and deploy"
+
+
+def _list_dropped_settings(network: Network, target: Version) -> list[str]:
+    return list_dropped_variables(network, parse_version(network.platform.read_version()) or target, target)
 
 
 @cache
@@ -139,10 +154,14 @@ def describe_maintenance(network: Network) -> Iterator[str]:
     successor = min(release for release in maintained if release > version)
     known = f"{facts['title']} {tag} is no longer maintained (as of {_load_facts()['as_of']})"
     blocking_limit = _find_limit(network, successor)
-    if blocking_limit is None:
-        yield f"{known}; platform.version: {format_version(successor)} has the corrections"
-    else:
+    if blocking_limit is not None:
         yield f"{known}. {blocking_limit.reason}, so this network cannot use a version after {format_version(blocking_limit.version)}"
+    elif not network.platform.joins_chain and not _list_dropped_settings(network, successor):
+        yield f"{known}; platform.version: {format_version(successor)} has the corrections"
+    elif list_advisories(network):  # their note has the advice
+        yield known
+    else:
+        yield f"{known}. {_advise_upgrade(network, successor)}"
 
 
 def _find_limit(network: Network, version: Version) -> Limit | None:

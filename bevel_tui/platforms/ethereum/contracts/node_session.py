@@ -128,6 +128,8 @@ class NodeSession:
             return "Use an account with enough funds: --key-env NAME or --key-file FILE."
         if not is_contract:
             return "To test the nodes, run `bevel-tui check`."
+        if self.network.platform.joins_chain:
+            return "Nothing was sent. Ask the chain's operators which `--evm-version` to compile for, and whether your account is permitted."
         version = self.network.platform.evm_version if isinstance(self.network.platform, Besu) else "istanbul"
         remedy = f"Nothing was sent. If the contract uses opcodes that this chain does not support, compile it with `--evm-version {version}`."
         if version in FORKS[:-1]:

@@ -26,6 +26,7 @@ _REMOVED_OPTIONS = {
 }
 _PRIVACY_APIS_REMOVED_IN = (25, 7, 0)
 _CLIQUE_REMOVED_IN = (26, 4, 0)
+_PROFILES_SINCE = (24, 2, 0)
 _BONSAI_DEFAULT_SINCE = (24, 3, 0)
 _VERSION_CHECK_SINCE = (24, 3, 0)
 _NEW_METADATA_SINCE = (24, 5, 1)
@@ -62,7 +63,17 @@ def find_refusal(context: PodContext) -> str | None:
     variables = [variable for container in context.pod["spec"]["containers"] for variable in container.get("env") or ()]
     if {"name": "PORT", "value": str(options.get("p2p-port"))} in variables:
         return f"Port(s) '[{options['p2p-port']}]' already in use. Check for other processes using the port(s)."
-    return _open_database(context, version, options)
+    if version >= _PROFILES_SINCE and context.env.get("BESU_PROFILE", "").upper() in ("PRIVATE", "ENTERPRISE"):
+        options = {"tx-pool": "SEQUENCED", "data-storage-format": "FOREST", **options}
+    return _check_pool(context, options) or _open_database(context, version, options)
+
+
+def _check_pool(context: PodContext, options: dict[str, Any]) -> str | None:
+    pool = context.env.get("BESU_TX_POOL", options.get("tx-pool", "LAYERED")).upper()
+    has_layered_option = "tx-pool-layer-max-capacity" in options or "BESU_TX_POOL_ENABLE_BALANCE_CHECK=" in context.args
+    if pool != "LAYERED" and has_layered_option:
+        return "Could not use layered transaction pool options with legacy or sequenced implementation"
+    return None
 
 
 def _open_database(context: PodContext, version: Version, options: dict[str, Any]) -> str | None:
