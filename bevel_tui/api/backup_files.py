@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
 from bevel_tui.api import backup as steps
+from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 
@@ -53,7 +54,7 @@ def read_recipients(keys_or_files: Sequence[str]) -> list[str]:
     for text in keys_or_files:
         lines = [text]
         if not text.startswith(("age1", "ssh-", "AGE-SECRET")):
-            lines = read_file(Path(text).expanduser()).decode(errors="replace").splitlines()
+            lines = read_file(expand_home(text)).decode(errors="replace").splitlines()
         keys += [line for line in lines if line.strip() and not line.startswith("#")]
     parse_recipients(keys)
     return keys
