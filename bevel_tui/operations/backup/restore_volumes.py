@@ -22,13 +22,16 @@ from bevel_tui.operations.backup.decide.decide_restore import read_deployed_netw
 from bevel_tui.operations.backup.decide.decide_restored_volumes import RestoredVolumes, decide_restored_volumes
 from bevel_tui.operations.backup.decide.pull_secrets import list_pull_secrets
 from bevel_tui.operations.backup.volume_encryption import compute_digest, decrypt
-from bevel_tui.operations.backup.volume_pod import (
+from bevel_tui.operations.backup.volume_snapshots import build_claim_from_snapshot, import_snapshot
+from bevel_tui.operations.volumes.read_positions import record_positions
+from bevel_tui.operations.volumes.volume_pod import (
     CONCURRENT_PODS,
+    LONG_IDLE_TIMEOUT,
+    VolumePod,
     build_pull_secret,
     delete_leftover_pods,
     run_volume_pod,
 )
-from bevel_tui.operations.backup.volume_snapshots import build_claim_from_snapshot, import_snapshot
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED, network_labels
@@ -109,24 +112,25 @@ async def execute(proposal: RestoredVolumes, run: _VolumeRestore) -> None:
         await create_missing(client, build_pull_secret(run.network, step))
     for temporary_class in proposal.temporary_classes:
         await create_missing(client, temporary_class)
-    await _restore_volumes(run, proposal.missing)
+    await _restore_volumes(run, proposal.missing, proposal.unused)
     for temporary_class in proposal.temporary_classes:  # skipped after an error, so the next restore can reuse them
         with contextlib.suppress(ApiError):  # if the class remains, the deployment uses it as is
             await client.delete(KubeObject(temporary_class).ref)
 
 
-async def _restore_volumes(run: _VolumeRestore, missing: Sequence[SavedVolume]) -> None:
-    for namespace in {volume.namespace for volume in missing}:
+async def _restore_volumes(run: _VolumeRestore, missing: Sequence[SavedVolume], unused: Sequence[SavedVolume]) -> None:
+    for namespace in {volume.namespace for volume in (*missing, *unused)}:
         await delete_leftover_pods(run.access, namespace, run.network.name)
     # create all claims first, so that a deployment can see that the volumes are not filled yet
     for volume in missing:
         await create_missing(run.access.client, _build_claim(run.backup, volume))
     available, errors = await _import_snapshots(run, missing)
+    available += unused
     pod_slots = asyncio.Semaphore(CONCURRENT_PODS)
 
     async def fill_release(release: str) -> None:
         async with pod_slots:
-            await _fill_volumes(run, [volume for volume in available if volume.release == release])
+            await _fill_volumes(run, [volume for volume in available if volume.release == release], unused)
 
     await gather_all(fill_release(release) for release in dict.fromkeys(volume.release for volume in available))
     if errors:  # raise last, so that the other volumes are restored first
@@ -167,22 +171,28 @@ def build_completion_patch(backup: Backup, volume: SavedVolume) -> Object:
     return {"metadata": {"labels": {UNFINISHED: None}, "annotations": annotations}}
 
 
-async def _fill_volumes(run: _VolumeRestore, volumes: Sequence[SavedVolume]) -> None:
-    """Fill the volumes of one release.
+async def _fill_volumes(run: _VolumeRestore, volumes: Sequence[SavedVolume], filled: Collection[SavedVolume]) -> None:
+    """Fill the volumes of one release, unless they are `filled` already, and record where their chains end.
 
     Mounting them in a pod also makes the driver provision the volumes that come from snapshots.
     """
     namespace = volumes[0].namespace
     claims = [volume.name for volume in volumes]
-    async with run_volume_pod(run.access, run.network, namespace, claims, {}) as pod:
+    async with run_volume_pod(run.access, run.network, namespace, claims, {}, LONG_IDLE_TIMEOUT) as pod:
         for volume in volumes:
-            if not volume.snapshot:
-                run.tell(f"{volume.name}: restoring data")
-                async with pod.fill(volume.name, volume.size) as stream:
-                    await decrypt(run.folder / volume.file, run.keys, stream.write)
-                    await stream.read()
-            ref = ObjectRef("v1", "PersistentVolumeClaim", volume.name, volume.namespace)
-            await run.access.client.patch(ref, build_completion_patch(run.backup, volume))
+            if volume not in filled:
+                await _fill_volume(run, pod, volume)
+            await record_positions(pod, run.network, volume.name, run.tell)
+
+
+async def _fill_volume(run: _VolumeRestore, pod: VolumePod, volume: SavedVolume) -> None:
+    if not volume.snapshot:
+        run.tell(f"{volume.name}: restoring data")
+        async with pod.fill(volume.name, volume.size) as stream:
+            await decrypt(run.folder / volume.file, run.keys, stream.write)
+            await stream.read()
+    ref = ObjectRef("v1", "PersistentVolumeClaim", volume.name, volume.namespace)
+    await run.access.client.patch(ref, build_completion_patch(run.backup, volume))
 
 
 def _verify_files(backup: Backup, folder: Path) -> None:

@@ -41,16 +41,20 @@ from bevel_tui.operations.backup.decide.decide_volumes import (
 )
 from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode
 from bevel_tui.operations.backup.volume_encryption import encrypt
-from bevel_tui.operations.backup.volume_pod import (
+from bevel_tui.operations.connections import open_reachable_clusters
+from bevel_tui.operations.volumes.read_positions import read_claim, record_positions
+from bevel_tui.operations.volumes.volume_pod import (
     CONCURRENT_PODS,
+    LONG_IDLE_TIMEOUT,
+    SHORT_IDLE_TIMEOUT,
     build_pull_secret,
     delete_leftover_pods,
     run_volume_pod,
 )
-from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.observed.data_origins import IDLE_SINCE
 from bevel_tui.plan.observed.node_roles import find_endorser
+from bevel_tui.plan.observed.stored_positions import can_record_positions
 from bevel_tui.platforms.common.organizations import find_organization, namespace_of
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.effects import Effect
@@ -356,13 +360,19 @@ async def _store_stop_tokens(access: ConnectedCluster, copy: NodeCopy) -> None:
 async def _copy_volumes(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:
     node = copy.node
     access = settings.clusters[copy.node.cluster]
-    async with run_volume_pod(access, settings.network, node.namespace, list(copy.volumes), node.pod_spec) as pod:
+    idle_timeout = LONG_IDLE_TIMEOUT if node.is_stopped else SHORT_IDLE_TIMEOUT
+    async with run_volume_pod(
+        access, settings.network, node.namespace, list(copy.volumes), node.pod_spec, idle_timeout
+    ) as pod:
         for claim, volume in copy.volumes.items():
             name = f"{file_stem(result.backup)}.{claim}.tar.gz.age"
             async with pod.archive(claim) as stream:
                 written = await encrypt(stream.read, _partial_path(settings.folder, name), settings.recipients)
                 # record the file now, so that it is deleted if closing the stream raises an error
                 result.volumes.append(replace(volume, file=name, size=written.size, digest=written.digest))
+            if node.is_stopped and can_record_positions(*await read_claim(pod, claim)):
+                with suppress(ApiError):  # the backup is complete without them
+                    await record_positions(pod, settings.network, claim, settings.tell)
 
 
 async def _take_snapshots(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:

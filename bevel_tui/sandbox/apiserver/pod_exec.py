@@ -1,7 +1,7 @@
 """Implements the exec and portforward subresources of pods.
 
 bevel-tui's own pods use exec to read and write volumes as archives; other pods run simulated commands. Each simulated
-volume contains one file with unique content, so tests can check whether a volume was restored.
+volume contains a file with unique content, so tests can check whether a volume was restored.
 
 [kubernetes: apimachinery/pkg/util/remotecommand/constants.go; client-go/tools/remotecommand/websocket.go]
 """
@@ -12,6 +12,7 @@ import asyncio
 import contextlib
 import json
 import re
+from collections.abc import Sequence
 
 from aiohttp import web
 
@@ -21,6 +22,7 @@ from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.pod_logs import container_of
 from bevel_tui.sandbox.apiserver.state import ClusterState
+from bevel_tui.sandbox.apiserver.volume_commands import is_volume_command, run_volume_command
 
 #: the protocol versions that report exit codes
 _PROTOCOLS = ("v5.channel.k8s.io", "v4.channel.k8s.io")
@@ -32,14 +34,12 @@ _CHUNK_SIZE = 32 * 1024
 async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: MutableObject) -> web.StreamResponse:
     """Handle a pods/exec request.
 
-    A ``tar`` command streams a volume to stdout or restores it from stdin. Other commands run in the simulated
-    container.
+    Commands that work on a volume are handled by `volume_commands`. The others run in the simulated container.
 
     Raise ApiRefusal(400) if the container is not running, or ApiRefusal(501) if no simulator is running containers.
     """
     command = request.query.getall("command", [])
-    is_archive_command = any("tar " in f"{argument} " for argument in command)
-    if not is_archive_command and cluster.commands is None:
+    if not is_volume_command(command) and cluster.commands is None:
         raise _build_no_containers_error()
     if not command:
         raise bad_request("you must specify at least 1 command for the container")
@@ -48,38 +48,47 @@ async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: Mutable
     container = container_of(pod, request.query.get("container"))
     if not any(status.name == container and "running" in status.part("state") for status in Pod(pod).all_statuses):
         raise bad_request(f"container {container} is not running in pod {pod['metadata']['name']}")
-    volume = _find_mounted_volume(cluster, pod, container, command[-2:][0] if command[0] == "tar" else command[-1])
+    mount = _find_mount(cluster, pod, container, command)
     socket = web.WebSocketResponse(protocols=_PROTOCOLS, max_msg_size=0)
-    if volume is None or not is_archive_command:
+    if mount is None or not is_volume_command(command):
         if cluster.commands is None:
             raise _build_no_containers_error()
         result = await cluster.commands(pod["metadata"]["namespace"], pod["metadata"]["name"], container, command)
         await socket.prepare(request)
         await _send_result(socket, result)
-    elif request.query.get("stdin") == "true":
-        await socket.prepare(request)
-        size = int(next(argument for argument in command if re.fullmatch(r"\d+", argument)))
-        received_data = bytearray()
-        while len(received_data) < size:
-            message = await socket.receive()
-            if message.type is not web.WSMsgType.BINARY:
-                return socket  # the client disconnected, so leave the volume unchanged
-            received_data += message.data[1:] if message.data[0] == _STDIN else b""
-        try:
-            cluster.volumes.write(volume, bytes(received_data))
-        except ValueError as error:
-            await _send_result(socket, CommandResult(1, errors=f"tar: {error}"))
-        else:
-            await _send_result(socket, CommandResult(0))
     else:
         await socket.prepare(request)
-        # as with a real API server, the status can arrive before the last of the output
-        await _send_result(socket, CommandResult(0))
-        archive = cluster.volumes.read(volume)
-        for start in range(0, len(archive), _CHUNK_SIZE):
-            await _send(socket, _STDOUT, archive[start : start + _CHUNK_SIZE])
+        with contextlib.suppress(ConnectionError):  # the client disconnected, so leave the volume unchanged
+            await _serve_volume_command(cluster, socket, *mount, command)
     await socket.close()
     return socket
+
+
+async def _serve_volume_command(
+    cluster: ClusterState, socket: web.WebSocketResponse, volume: str, root: str, command: Sequence[str]
+) -> None:
+    received = bytearray()
+
+    async def read_input(size: int) -> bytes:
+        while len(received) < size:
+            message = await socket.receive()
+            if message.type is not web.WSMsgType.BINARY:
+                raise ConnectionResetError
+            received.extend(message.data[1:] if message.data[0] == _STDIN else b"")
+        data = bytes(received[:size])
+        del received[:size]
+        return data
+
+    try:
+        output = await run_volume_command(cluster.volumes, volume, root, command, read_input)
+    except ValueError as error:
+        program = "tar" if command[0] == "sh" else command[0]
+        await _send_result(socket, CommandResult(1, errors=f"{program}: {error}"))
+        return
+    # as with a real API server, the status can arrive before the last of the output
+    await _send_result(socket, CommandResult(0))
+    for start in range(0, len(output), _CHUNK_SIZE):
+        await _send(socket, _STDOUT, output[start : start + _CHUNK_SIZE])
 
 
 async def forward_pod_port(cluster: ClusterState, request: web.BaseRequest, pod: MutableObject) -> web.StreamResponse:
@@ -131,14 +140,16 @@ async def _send_result(socket: web.WebSocketResponse, result: CommandResult) -> 
     await _send(socket, _ERROR, json.dumps(status).encode())
 
 
-def _find_mounted_volume(cluster: ClusterState, pod: MutableObject, container: str, folder: str) -> str | None:
-    """Return the name of the PersistentVolume that a container mounts at `folder`, if any."""
+def _find_mount(
+    cluster: ClusterState, pod: MutableObject, container: str, command: Sequence[str]
+) -> tuple[str, str] | None:
+    """Return the name and mount path of the PersistentVolume that a command's arguments refer to, if any."""
     spec = pod["spec"]
     mounts = next((c.get("volumeMounts") or () for c in spec["containers"] if c["name"] == container), ())
-    names = [mount["name"] for mount in mounts if mount["mountPath"] == folder]
-    for volume in spec.get("volumes") or ():
-        claim = volume.get("persistentVolumeClaim")
-        if volume["name"] in names and claim:
+    claims = {volume["name"]: volume.get("persistentVolumeClaim") for volume in spec.get("volumes") or ()}
+    for mount in mounts:
+        claim = claims.get(mount["name"])
+        if claim and any(f"{argument}/".startswith(f"{mount['mountPath']}/") for argument in command):
             stored_claim = cluster.store.get("persistentvolumeclaims", pod["metadata"]["namespace"], claim["claimName"])
-            return KubeObject(stored_claim).spec.get("volumeName")
+            return KubeObject(stored_claim).spec.text("volumeName"), mount["mountPath"]
     return None

@@ -18,9 +18,10 @@ from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes import node_stops
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.operations.backup import volume_pod, volume_snapshots
+from bevel_tui.operations.backup import volume_snapshots
 from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.volume_encryption import compute_digest, decrypt, encrypt
+from bevel_tui.operations.volumes import volume_pod
 from bevel_tui.records.argocd import TRACKING
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished

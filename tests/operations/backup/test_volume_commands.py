@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.operations.backup.volume_pod import FILL
+from bevel_tui.operations.volumes.volume_pod import FILL
 
 pytestmark = pytest.mark.outside
 

@@ -7,7 +7,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.operations.backup.decide.decide_volumes import find_unsaveable_claims
 from bevel_tui.operations.backup.decide.volume_nodes import Place, list_volume_nodes
-from bevel_tui.operations.backup.volume_pod import build_job
+from bevel_tui.operations.volumes.volume_pod import build_job
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.step_queries import select_releases

@@ -22,10 +22,15 @@ from bevel_tui.operations.backup.decide.pull_secrets import list_missing_pull_se
 from bevel_tui.operations.backup.decide.stale_copies import can_fill, is_restored_from, list_stale_volumes
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.observed.data_origins import is_usable, list_mounted_claims
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each
+from bevel_tui.plan.observed.stored_positions import can_record_positions
+from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.network import Storage
-from bevel_tui.records.objects import JsonField, JsonView, KubeObject, Object
+from bevel_tui.records.objects import JsonField, JsonView, KubeObject, Object, Pod
 from bevel_tui.records.steps import SecretStep
 
 _VERSION = "storage.k8s.io/v1"
@@ -49,6 +54,8 @@ class RestoredVolumes:
     #: runs
     pull_secrets: tuple[SecretStep, ...]
     notes: tuple[str, ...]
+    #: volumes that an earlier restore filled and that are not in use, whose positions are read again
+    unused: tuple[SavedVolume, ...] = ()
 
 
 def decide_restored_volumes(
@@ -63,6 +70,7 @@ def decide_restored_volumes(
     cluster = backup.cluster
     missing = []
     notes = []
+    unused = []
     is_retired = running.records_in(cluster).successor is not None
     claims = apply_to_each(lambda volume: running.get(cluster, KubeObject(volume.claim).ref), backup.volumes)
     for volume, claim in zip(backup.volumes, map(KubeObject, claims), strict=True):
@@ -70,13 +78,25 @@ def decide_restored_volumes(
             missing.append(volume)
         else:
             notes.append(_describe_existing_volume(backup, volume, claim, is_retired=is_retired))
+            if _can_read_again(running, network, cluster, claim):
+                unused.append(volume)
     storage = next((each.storage for each in network.clusters if each.name == cluster), None)
     missing = _assign_cluster_classes(running, cluster, missing, storage, storage_class)
     classes = _list_temporary_classes(running, cluster, missing, storage, storage_class)
     if any(volume.snapshot for volume in missing):
         _require_snapshot_controller(running, cluster)
     pull_secrets = list_missing_pull_secrets(running, network, backup.organization)
-    return RestoredVolumes(tuple(missing), tuple(classes), tuple(pull_secrets), tuple(notes))
+    return RestoredVolumes(tuple(missing), tuple(classes), tuple(pull_secrets), tuple(notes), tuple(unused))
+
+
+def _can_read_again(running: ObservedState, network: Network, cluster: str, claim: KubeObject) -> bool:
+    if platform(network.platform.type).stored_chains() is None or RESTORED not in claim.annotations:
+        return False
+    namespace = running.namespace(cluster, claim.namespace)
+    is_mounted = any(
+        claim.name in list_mounted_claims(Pod(pod).pod_spec) for pod in namespace.pods if ROLE not in Pod(pod).labels
+    )
+    return is_usable(claim) and not is_mounted and can_record_positions(claim, namespace.stateful_sets)
 
 
 def _describe_existing_volume(backup: Backup, volume: SavedVolume, claim: KubeObject, *, is_retired: bool) -> str:

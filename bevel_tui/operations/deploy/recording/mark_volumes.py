@@ -8,7 +8,7 @@ from collections.abc import Iterable, Sequence
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.storage_formats import index_completed_releases
-from bevel_tui.plan.observed import volume_formats, volume_marks
+from bevel_tui.plan.observed import stored_positions, volume_formats, volume_marks
 from bevel_tui.plan.observed.data_origins import IDLE_SINCE
 from bevel_tui.plan.observed.node_volumes import (
     NodeVolume,
@@ -59,6 +59,8 @@ async def _store_mark(run: Run, volume: NodeVolume, mark: VolumeMark, former_ste
     if storage_format:
         wanted[volume_formats.ANNOTATION] = storage_format
     wanted[IDLE_SINCE] = None  # the node may write to the volume from now on
+    if volume.pod is not None:
+        wanted[stored_positions.ANNOTATION] = None
     claim = KubeObject(volume.claim)
     if Pod(volume.pod).is_ready:  # the volume has changed since it was restored
         wanted[RESTORED] = None

@@ -1,0 +1,1 @@
+"""Read and write the volumes of stopped nodes, for backups, restores and deployments."""

@@ -1,0 +1,121 @@
+"""Copy chains between the volumes of stopped nodes, as `plan.decide.equal_copies` has decided.
+
+The data passes through this machine's memory, so the volumes can be in different namespaces and clusters. The old files
+are deleted first, because a volume may not have room for both copies. Until the new ones are complete, the claim is
+recorded as having no blocks of that chain, so the next run repeats an interrupted transfer.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.network.model import Network
+from bevel_tui.operations.volumes.read_positions import find_chains, read_claim, read_position, store_positions
+from bevel_tui.operations.volumes.volume_pod import LONG_IDLE_TIMEOUT, VolumePod, delete_leftover_pods, run_volume_pod
+from bevel_tui.plan.decide.equal_copies import ChainTransfer, StoredCopy
+from bevel_tui.plan.observed import stored_positions
+from bevel_tui.platforms.common.chain_files import ChainFiles, ChainPosition
+from bevel_tui.records.errors import BevelError, Code
+
+_NO_BLOCKS = ChainPosition()
+
+
+async def transfer_chains(
+    clusters: Mapping[str, ConnectedCluster],
+    network: Network,
+    transfers: Sequence[ChainTransfer],
+    tell: Callable[[str], None],
+) -> None:
+    """Carry out the transfers. The caller must hold the Lease, and start the nodes only afterwards. Raises BevelError."""
+
+    def mount(copy: StoredCopy) -> AbstractAsyncContextManager[VolumePod]:
+        step = copy.step
+        return run_volume_pod(clusters[step.cluster], network, str(step.namespace), [copy.claim], {}, LONG_IDLE_TIMEOUT)
+
+    by_pair: dict[tuple[str, str], list[ChainTransfer]] = {}
+    for transfer in transfers:
+        by_pair.setdefault((transfer.source.step.id, transfer.target.step.id), []).append(transfer)
+    steps = [copy.step for transfer in transfers for copy in (transfer.source, transfer.target)]
+    try:
+        for cluster, namespace in sorted({(step.cluster, str(step.namespace)) for step in steps}):
+            await delete_leftover_pods(clusters[cluster], namespace, network.name)
+        for group in by_pair.values():
+            tell(f"Copying the newer blocks of {group[0].source.name} to {group[0].target.name}.")
+            async with mount(group[0].source) as source, mount(group[0].target) as target:
+                for transfer in group:
+                    await transfer_chain(network, transfer, source, target)
+    except ApiError as error:
+        raise cluster_error(None, error) from None
+
+
+async def transfer_chain(network: Network, transfer: ChainTransfer, source: VolumePod, target: VolumePod) -> None:
+    """Carry out one transfer between mounted volumes. Raises BevelError, CommandFailed or ApiError."""
+    channel = transfer.channel
+    claim = transfer.target.claim
+    new_files = await _verify_files(network, source, transfer.source, channel, transfer.position)
+    obsolete = [*new_files.derived_paths, *new_files.paths]
+    old_position = transfer.target.positions[channel]
+    if old_position != _NO_BLOCKS:
+        old_files = await _verify_files(network, target, transfer.target, channel, old_position)
+        if old_files.paths[0] != new_files.paths[0]:
+            raise _build_layout_error(transfer, new_files, old_files)
+        obsolete += old_files.paths
+    await _update_position(target, transfer, _NO_BLOCKS)
+    await target.delete_paths(claim, list(dict.fromkeys(obsolete)))
+    async with source.archive(transfer.source.claim, new_files.paths) as stream:
+        await target.unpack(claim, stream.read)
+    await _require_stopped(source, transfer.source)
+    await _verify_files(network, target, transfer.target, channel, transfer.position)
+    await _update_position(target, transfer, transfer.position)
+
+
+async def _verify_files(
+    network: Network, pod: VolumePod, copy: StoredCopy, channel: str, expected: ChainPosition
+) -> ChainFiles:
+    """Return a chain's files. Raises BevelError unless they end where the decision assumed."""
+    files = (await find_chains(pod, network, copy.claim)).get(channel)
+    try:
+        if files is not None and await read_position(pod, copy.claim, files) == expected:
+            return files
+    except ValueError as error:
+        raise _build_changed_error(copy) from error
+    raise _build_changed_error(copy)
+
+
+async def _require_stopped(pod: VolumePod, copy: StoredCopy) -> None:
+    if stored_positions.read_claim_positions(*await read_claim(pod, copy.claim)) is None:
+        raise _build_changed_error(copy)
+
+
+async def _update_position(pod: VolumePod, transfer: ChainTransfer, position: ChainPosition) -> None:
+    claim, workloads = await read_claim(pod, transfer.target.claim)
+    positions = stored_positions.read_claim_positions(claim, workloads)
+    if positions is None:
+        raise _build_changed_error(transfer.target)
+    token = stored_positions.read_idle_token(claim, workloads)
+    await store_positions(pod, claim, {**positions, transfer.channel: position}, token)
+
+
+def _build_changed_error(copy: StoredCopy) -> BevelError:
+    command = "restore" if copy.is_restored else "backup"
+    return BevelError(
+        Code.STEP_FAILED,
+        f"The volume of {copy.name} has changed since its newest block was read, so no restored node was started.",
+        remedy=f"Make sure that {copy.name} is stopped, and repeat its `bevel-tui {command}` command, which reads the "
+        "volume again. Then deploy again.",
+    )
+
+
+def _build_layout_error(transfer: ChainTransfer, new_files: ChainFiles, old_files: ChainFiles) -> BevelError:
+    source = transfer.source.name
+    target = transfer.target.name
+    return BevelError(
+        Code.STEP_FAILED,
+        f"The blocks of {source} cannot be copied to {target}, because these nodes use different data directories.",
+        remedy=f"Replace {', '.join(old_files.paths)} in the volume of {target} with {', '.join(new_files.paths)} from "
+        f"{source}, and delete {', '.join(old_files.derived_paths)}. Then repeat `bevel-tui restore`, and deploy again.",
+    )
