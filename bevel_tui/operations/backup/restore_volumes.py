@@ -20,7 +20,6 @@ from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.backup_source import list_volume_origins
 from bevel_tui.operations.backup.decide.decide_restore import read_deployed_network
 from bevel_tui.operations.backup.decide.decide_restored_volumes import RestoredVolumes, decide_restored_volumes
-from bevel_tui.operations.backup.decide.pull_secrets import list_pull_secrets
 from bevel_tui.operations.backup.volume_encryption import compute_digest, decrypt
 from bevel_tui.operations.backup.volume_snapshots import build_claim_from_snapshot, import_snapshot
 from bevel_tui.operations.volumes.read_positions import record_positions
@@ -32,6 +31,7 @@ from bevel_tui.operations.volumes.volume_pod import (
     delete_leftover_pods,
     run_volume_pod,
 )
+from bevel_tui.plan.decide.pull_secrets import list_pull_secrets
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED, network_labels

@@ -31,6 +31,7 @@ from bevel_tui.operations.backup.backup_file import (
     rename_without_overwrite,
     unwritable_error,
 )
+from bevel_tui.operations.backup.decide.backup_notes import VOTER_ROLES, describe_losses, describe_pauses
 from bevel_tui.operations.backup.decide.decide_volumes import (
     Method,
     NodeCopy,
@@ -53,7 +54,6 @@ from bevel_tui.operations.volumes.volume_pod import (
 )
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.observed.data_origins import IDLE_SINCE
-from bevel_tui.plan.observed.node_roles import find_endorser
 from bevel_tui.plan.observed.stored_positions import can_record_positions
 from bevel_tui.platforms.common.organizations import find_organization, namespace_of
 from bevel_tui.platforms.common.pod_roles import find_roles
@@ -267,6 +267,9 @@ async def _save_nodes(settings: _SaveSettings, proposal: VolumeProposal, results
                         await _save_node(settings, copies[node.id], proposal.nodes, stops, result)
 
     nodes = [copy.node for copy in copies.values()]
+    stopping = [node.id for node in nodes if not node.is_stopped]
+    for note in (*describe_pauses(settings.network, stopping), *describe_losses(settings.network)):
+        settings.tell(note)
     stopped_lanes = [[node] for node in nodes if node.is_stopped]  # stopped nodes do not have to wait for their turn
     for lanes in (stopped_lanes, *await plan_rounds([node for node in nodes if not node.is_stopped], stops)):
         await gather_all(map(save_lane, lanes))
@@ -286,19 +289,22 @@ async def plan_rounds(
     """Schedule the nodes in two rounds. Each round is a list of lanes that run in parallel, one node at a time per
     lane.
 
-    Peers go in the first round, so that the voters' copies contain every block that the peers have. Nodes that no
+    Peers and members go before the voters, so that the voters' copies contain every block that they have. Nodes that no
     service depends on, such as a CA, get one lane per organization.
     """
     pairs = ((stops.find_node(node.id), node) for node in nodes)
     by_ledger_node = {ledger_node: node for ledger_node, node in pairs if ledger_node}
-    ledger_lanes, _ = await stops.plan_lanes(list(by_ledger_node))
+    ledger_lanes, down = await stops.plan_lanes(list(by_ledger_node))
+    for ledger_lane in ledger_lanes:
+        ledger_lane.sort(key=lambda node: (node not in down, node.role in VOTER_ROLES))
     lanes = [[by_ledger_node[ledger_node] for ledger_node in lane] for lane in ledger_lanes]
     other_lanes: dict[str, list[VolumeNode]] = {}
     for node in nodes:
         if node not in by_ledger_node.values():
             other_lanes.setdefault(node.organization, []).append(node)
-    peer_lanes = [lane for lane in lanes if find_endorser(lane[0].chart) is not None]
-    return peer_lanes, [*(lane for lane in lanes if lane not in peer_lanes), *other_lanes.values()]
+    voter_ids = {node.id for node in by_ledger_node if node.role in VOTER_ROLES}
+    first_lanes = [lane for lane in lanes if voter_ids.isdisjoint(node.id for node in lane)]
+    return first_lanes, [*(lane for lane in lanes if lane not in first_lanes), *other_lanes.values()]
 
 
 def publish(folder: Path, volumes: Iterable[SavedVolume]) -> None:

@@ -7,19 +7,31 @@ recorded as having no blocks of that chain, so the next run repeats an interrupt
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.operations.volumes.read_positions import find_chains, read_claim, read_position, store_positions
-from bevel_tui.operations.volumes.volume_pod import LONG_IDLE_TIMEOUT, VolumePod, delete_leftover_pods, run_volume_pod
+from bevel_tui.operations.volumes.volume_pod import (
+    LONG_IDLE_TIMEOUT,
+    VolumePod,
+    build_pull_secret,
+    delete_leftover_pods,
+    run_volume_pod,
+)
 from bevel_tui.plan.decide.equal_copies import ChainTransfer, StoredCopy
+from bevel_tui.plan.decide.pull_secrets import list_pull_secrets
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.platforms.common.chain_files import ChainFiles, ChainPosition
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import RESTORED
+from bevel_tui.records.objects import KubeObject
 
 _NO_BLOCKS = ChainPosition()
 
@@ -45,11 +57,26 @@ async def transfer_chains(
             await delete_leftover_pods(clusters[cluster], namespace, network.name)
         for group in by_pair.values():
             tell(f"Copying the newer blocks of {group[0].source.name} to {group[0].target.name}.")
+            await _create_claim(clusters[group[0].target.step.cluster], network, group[0].target)
             async with mount(group[0].source) as source, mount(group[0].target) as target:
                 for transfer in group:
                     await transfer_chain(network, transfer, source, target)
     except ApiError as error:
         raise cluster_error(None, error) from None
+
+
+async def _create_claim(access: ConnectedCluster, network: Network, copy: StoredCopy) -> None:
+    """Create a lost claim, marked as restored and empty so that it is never taken for a surviving volume."""
+    if copy.new_claim is None:
+        return
+    for step in list_pull_secrets(network, str(copy.step.organization)):
+        await create_missing(access.client, build_pull_secret(network, step))
+    annotations = {RESTORED: time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time()))}
+    claim = KubeObject({**copy.new_claim, "metadata": {**copy.new_claim["metadata"], "annotations": annotations}})
+    workloads = await evaluate_in(access, lambda running: running.namespace(access.name, claim.namespace).stateful_sets)
+    token = stored_positions.read_idle_token(claim, workloads)
+    annotations[stored_positions.ANNOTATION] = stored_positions.format_positions(copy.positions, token)
+    await access.client.create(claim.json)
 
 
 async def transfer_chain(network: Network, transfer: ChainTransfer, source: VolumePod, target: VolumePod) -> None:

@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from bevel_tui.network.model import Network
+from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.observed import volume_formats
 from bevel_tui.plan.observed.observed_state import ObservedState, collect_each
 from bevel_tui.plan.observed.stored_positions import (
@@ -24,9 +25,10 @@ from bevel_tui.plan.observed.stored_positions import (
 from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.chain_files import ChainPosition
+from bevel_tui.platforms.common.volumes import CLUSTER_CLASS
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.labels import RESTORED
-from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.steps import ReleaseStep
 
 
@@ -39,6 +41,8 @@ class StoredCopy:
     positions: Positions
     is_restored: bool
     storage_format: str = ""
+    #: the claim to create first, if the node has lost its volume
+    new_claim: Object | None = None
 
     @property
     def name(self) -> str:
@@ -70,7 +74,8 @@ def plan_transfers(
 ) -> tuple[ChainTransfer, ...]:
     """Return the transfers that give the restored `targets` the newest copy among `targets` and `sources`.
 
-    Nodes that are running, or whose positions are unknown, neither give nor receive a copy.
+    Nodes that are running, or whose positions are unknown, neither give nor receive a copy. On a ledger without
+    channels, a target that has no volume gets a new one.
     """
     chains = platform(network.platform.type).stored_chains()
     if chains is None or not chains.can_transfer(network):
@@ -84,7 +89,39 @@ def plan_transfers(
                 copies.append(StoredCopy(step, claim.name, positions, is_restored, _find_format(network, step, claim)))
         return copies
 
-    return tuple(choose_transfers(collect_each(list_copies, targets), collect_each(list_copies, sources)))
+    source_copies = collect_each(list_copies, sources)
+    has_single_chain = any("" in copy.positions for copy in source_copies)
+
+    def list_targets(step: ReleaseStep) -> Iterable[StoredCopy]:
+        if has_single_chain and running.is_own(step) and not running.claims_of(step):
+            return list(_plan_new_volume(running, network, step))
+        return list_copies(step)
+
+    return tuple(choose_transfers(collect_each(list_targets, targets), source_copies))
+
+
+def _plan_new_volume(running: ObservedState, network: Network, step: ReleaseStep) -> Iterator[StoredCopy]:
+    """Yield the claim that a stopped validator's StatefulSet would create."""
+    installed = running.namespace(step.cluster, step.namespace).stateful_sets
+    for workload in map(Workload, manifests(step)):
+        if any(other.name == workload.name and other.replicas for other in installed):
+            continue
+        for template in workload.claim_templates:
+            spec = dict(template.spec)
+            if CLUSTER_CLASS not in step.patches and not running.revisions(step):
+                spec.pop("storageClassName", None)  # the release's own class does not exist yet
+            labels = dict(workload.spec.part("selector", "matchLabels"))
+            meta = {"name": f"{template.name}-{workload.name}-0", "namespace": step.namespace, "labels": labels}
+            claim = KubeObject({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": meta, "spec": spec})
+            storage_format = _find_format(network, step, claim)
+            yield StoredCopy(
+                step,
+                claim.name,
+                {"": ChainPosition()},
+                is_restored=True,
+                storage_format=storage_format,
+                new_claim=claim.json,
+            )
 
 
 def choose_transfers(targets: Iterable[StoredCopy], sources: Iterable[StoredCopy] = ()) -> Iterator[ChainTransfer]:
@@ -116,6 +153,7 @@ def predict_positions(
 ) -> Positions | None:
     """Return a stopped node's positions after the transfers, or None if they are unknown."""
     positions = read_stored_positions(running, step)
-    if positions is None:
-        return None
-    return {**positions, **{each.channel: each.position for each in transfers if each.target.step.id == step.id}}
+    for transfer in transfers:
+        if transfer.target.step.id == step.id:
+            positions = {**(positions or {}), transfer.channel: transfer.position}
+    return positions

@@ -14,7 +14,7 @@ from dataclasses import astuple
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.chain_files import ChainPosition
-from bevel_tui.records.labels import RESTORED
+from bevel_tui.records.labels import RESTORED, UNFINISHED
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.steps import ReleaseStep
 
@@ -50,7 +50,7 @@ def pair_claim_positions(running: ObservedState, step: ReleaseStep) -> list[tupl
 def read_claim_positions(claim: KubeObject, workloads: Iterable[Workload]) -> Positions | None:
     """Return a claim's recorded positions, or None if there are none or they have expired."""
     token = read_idle_token(claim, workloads)
-    if not token or not data_origins.is_usable(claim):
+    if not token or claim.is_being_deleted or claim.phase == "Lost" or UNFINISHED in claim.labels:
         return None
     positions = {}
     try:
@@ -69,9 +69,7 @@ def read_idle_token(claim: KubeObject, workloads: Iterable[Workload]) -> str:
     """
     users = data_origins.select_users(claim, workloads)
     token = data_origins.read_stop_token(claim, users)
-    if not users:
-        token = claim.annotations.get(RESTORED, token)
-    return token and f"{claim.uid}/{token}"
+    return token if users else claim.annotations.get(RESTORED, token)
 
 
 def can_record_positions(claim: KubeObject, workloads: Iterable[Workload]) -> bool:

@@ -18,10 +18,10 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.backup_source import list_volume_origins
 from bevel_tui.operations.backup.decide.decide_volumes import SNAPSHOTS
-from bevel_tui.operations.backup.decide.pull_secrets import list_missing_pull_secrets
 from bevel_tui.operations.backup.decide.stale_copies import can_fill, is_restored_from, list_stale_volumes
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.pull_secrets import list_missing_pull_secrets
 from bevel_tui.plan.observed.data_origins import is_usable, list_mounted_claims
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each
 from bevel_tui.plan.observed.stored_positions import can_record_positions

@@ -13,10 +13,10 @@ from typing import Literal
 
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.backup.backup_file import SavedVolume
-from bevel_tui.operations.backup.decide.pull_secrets import list_missing_pull_secrets
 from bevel_tui.operations.backup.decide.volume_nodes import WORKLOAD_KINDS, Place, VolumeNode, list_volume_nodes
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.pull_secrets import list_missing_pull_secrets
 from bevel_tui.plan.observed import data_origins, volume_marks
 from bevel_tui.plan.observed.data_origins import DataOrigin
 from bevel_tui.plan.observed.installed_values import FLUX_NAME
