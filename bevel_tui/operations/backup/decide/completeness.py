@@ -97,7 +97,9 @@ def _is_ledger_in_one_cluster(network: Network) -> bool:
     """Return whether all nodes hold the same ledger and run in one cluster, so that every copy could be lost at once."""
     contents = platform(network.platform.type).only_in_volumes.values()
     has_own_data = any("" in parts for parts in contents)  # these volumes are always listed anyway
-    return not has_own_data and len({organization.cluster for organization in network.organizations}) == 1
+    if has_own_data or any(network.platform.list_external_nodes()):
+        return False
+    return len({organization.cluster for organization in network.organizations}) == 1
 
 
 def describe_gaps(network: Network, backup: Backup) -> tuple[str, ...]:

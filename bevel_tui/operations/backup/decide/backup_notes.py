@@ -1,0 +1,56 @@
+"""Describe what a backup with volumes means for clients, and which losses it only partly protects against."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator
+
+from bevel_tui.network.model import Network
+from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.text.enumerations import join_names
+
+#: the nodes that agree on a ledger of which every node has a copy. Corda has none
+VOTER_ROLES = ("orderer", "validator", "steward")
+
+
+def describe_pauses(network: Network, stopping: Collection[str]) -> list[str]:
+    """Return sentences that say whether writes pause while the releases with these step IDs are saved in turn."""
+    pauses = list_pauses(network, stopping)
+    if pauses:
+        is_general = any(pause.kind == "warning" for pause in pauses)
+        heading = (
+            "Writes will pause during this backup:"
+            if is_general
+            else "The ledger keeps running during this backup, but some clients will be unable to write:"
+        )
+        return [heading, *(f"  {pause.reason}" for pause in pauses)]
+    if stopping and not list_services(network):
+        return ["Transactions that need a node will fail while it is stopped."]
+    if any(node.id in stopping for node in list_stoppable_nodes(network)):
+        return [
+            "Writes can continue during this backup, but clients must retry requests that reach a stopped node or "
+            "arrive during a leader change."
+        ]
+    return []
+
+
+def describe_losses(network: Network) -> Iterator[str]:
+    """Yield a sentence if the loss of one cluster or node would set the ledger back to the last backup."""
+    if network.platform.joins_chain:
+        return
+    nodes = list_ledger_nodes(network)
+    orderer_clusters = {node.cluster for node in nodes if node.role == "orderer"}
+    clusters = {node.cluster for node in nodes}
+    since = "everything written since the last backup of its volumes"
+    if len(orderer_clusters) == 1:
+        yield (
+            f"Losing cluster {join_names(orderer_clusters)} would cost {since}, because it has all orderers, and "
+            "orderers cannot fetch blocks from peers."
+        )
+    elif not any(node.role in VOTER_ROLES for node in nodes):
+        yield f"Losing a node would cost {since}, because each node stores only its own transactions."
+    elif len(clusters) == 1 and platform(network.platform.type).list_partner_effects(network, "restore"):
+        yield f"Losing cluster {join_names(clusters)} would cost {since}, unless a partner's node can supply the blocks."
+    elif len(clusters) == 1:
+        yield f"Losing cluster {join_names(clusters)} would cost {since}, because it has all nodes."
