@@ -15,7 +15,7 @@ from typing import Any
 from pydantic import ValidationError
 from pydantic_core import ErrorDetails
 
-from bevel_tui.network import rules, shipped, validation_messages
+from bevel_tui.network import foreign_files, rules, shipped, validation_messages
 from bevel_tui.network.defaults import assume_running
 from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.model import API_VERSION, Network
@@ -110,19 +110,24 @@ def parse_document(
     return Document(network, source, tuple(_format_problem(tree, p) for p in problems))
 
 
-def read_tree(text: str, source_name: str) -> Tree:
-    """Parse a YAML document. Raises BevelError(PRESET_SYNTAX) with the line and column if it is malformed."""
+def read_tree(text: str, source_name: str, foreign_code: Code = Code.NETWORK_YAML) -> Tree:
+    """Parse a YAML document. Raises BevelError(PRESET_SYNTAX) with the line and column if it is malformed.
+
+    A file of another tool raises a BevelError with `foreign_code`.
+    """
     try:
-        return read(text)
+        tree = read(text)
     except YamlSyntaxError as exc:
         place = f" at line {exc.line}, column {exc.column}" if exc.line else ""
         remedy = None if exc.line else "Specify another file, or recreate this file."
         raise BevelError(Code.PRESET_SYNTAX, f"{source_name}{place}: {exc.message}", remedy=remedy) from None
+    foreign_files.refuse_foreign_file(tree.data, source_name, foreign_code)
+    return tree
 
 
 def _parse_yaml(text: str, source: str) -> Tree:
     source_name = printable(source, 200)
-    tree = read_tree(text, source_name)
+    tree = read_tree(text, source_name, Code.PRESET_INVALID)
     if isinstance(tree.data, dict) and isinstance(tree.data.get("network"), dict) and "apiVersion" not in tree.data:
         raise BevelError(
             Code.PRESET_INVALID,
@@ -210,6 +215,7 @@ def _decode_text(data: bytes, source: str) -> str:
         return text_files.decode(data)
     except text_files.NotTextError as exc:
         source_name = printable(source, 200)
+        foreign_files.refuse_fabric_block(data, source_name)
         raise BevelError(
             Code.PRESET_SYNTAX,
             f"{source_name} at line {exc.line}, column {exc.column}: {exc}",
