@@ -1,4 +1,4 @@
-"""Parse Linux's tables of TCP sockets, to find the connections that are losing packets [linux: net/ipv4/tcp_ipv4.c]."""
+"""Parse Linux's tables of TCP sockets, to find listening ports and lossy connections [linux: net/ipv4/tcp_ipv4.c]."""
 
 from __future__ import annotations
 
@@ -15,6 +15,12 @@ SOCKET_TABLES = ("/proc/net/tcp", "/proc/net/tcp6")
 _OPEN_SOCKET = re.compile(
     r"^ *\d+: \S+ (?P<remote>[0-9A-F]{8}|[0-9A-F]{32}):\S+ 0[12] \S+ \S+ (?P<retransmits>[0-9A-F]{8}) ", re.MULTILINE
 )
+_LISTENING_SOCKET = re.compile(r"^ *\d+: [0-9A-F]+:([0-9A-F]{4}) \S+ 0A ", re.MULTILINE)
+
+
+def list_listening_ports(table: str) -> list[int]:
+    """Return the sorted ports of the listening sockets in a socket table."""
+    return sorted({int(port, 16) for port in _LISTENING_SOCKET.findall(table)})
 
 
 def count_connections(tables: Iterable[str]) -> dict[str, ConnectionCounts]:

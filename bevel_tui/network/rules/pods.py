@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.image_registries import DOCKER_HUB_ALIASES, parse_registry_host
 from bevel_tui.records.pods import PUBLIC_REGISTRIES, RESOURCE_FIELDS, Pods, PodSettings, Resources, Role
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 from bevel_tui.records.text.quantities import quantity
@@ -129,13 +130,14 @@ def _has_more_than_volumes(pods: Pods) -> bool:
 
 
 def check_mirror(network: Network) -> Iterator[PresetProblem]:
-    """Warn if a private registry is set without a mirror, because credentials alone do not change where images come
-    from.
-    """
+    """Warn about a login that no image pull would use, because credentials do not change where images come from."""
     server = network.registry.server if network.registry else None
-    if server is None or server in PUBLIC_REGISTRIES:
+    if server is None or parse_registry_host(server) in PUBLIC_REGISTRIES:
         return
-    if not any(settings.mirror or settings.images for _, settings in _list_pod_settings(network)):
+    if parse_registry_host(server) in DOCKER_HUB_ALIASES:
+        message = f"Kubernetes does not use a login for {server} when it pulls from Docker Hub; use docker.io"
+        yield warning("registry-docker-hub", ("registry", "server"), message)
+    elif not any(settings.mirror or settings.images for _, settings in _list_pod_settings(network)):
         yield warning(
             "registry-without-mirror",
             ("registry",),

@@ -23,6 +23,7 @@ from bevel_tui.clusters.helm.child_process import run_child
 from bevel_tui.clusters.local_networks import find_by_context, list_local_networks
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.secret_references import environment_without_secrets
+from bevel_tui.clusters.socket_tables import SOCKET_TABLES, list_listening_ports
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.observed.observed_state import ObservedState
@@ -193,7 +194,7 @@ async def build_and_push(
 
 
 async def try_image(build: ImageBuild, builder: str, environment: Mapping[str, str]) -> None:
-    """Start the image with networking disabled, and raise BevelError(BUILD_FAILED) if it exits.
+    """Start the image with networking disabled, and raise BevelError(BUILD_FAILED) if it exits or uses the wrong port.
 
     The trial is skipped if the builder cannot start the image, as with buildah or an image for another architecture.
     """
@@ -206,6 +207,7 @@ async def try_image(build: ImageBuild, builder: str, environment: Mapping[str, s
             return
         code, exit_codes = await _run_builder([builder, "wait", name], environment, _TRIAL_SECONDS)
         if code or not exit_codes:
+            await _require_port(build, builder, name, environment)
             return
         _, lines = await _run_builder([builder, "logs", name], environment, _TIMEOUT_SECONDS)
         raise BevelError(
@@ -220,6 +222,28 @@ async def try_image(build: ImageBuild, builder: str, environment: Mapping[str, s
             [builder, "kill", name], environment, _TIMEOUT_SECONDS
         )  # otherwise `podman rm` waits ten seconds
         await _run_builder([builder, "rm", "--force", "--volumes", name], environment, _TIMEOUT_SECONDS)
+
+
+async def _require_port(build: ImageBuild, builder: str, container: str, environment: Mapping[str, str]) -> None:
+    """Raise BevelError(BUILD_FAILED) if the container keeps listening only on other ports than `build.port`.
+
+    A server that is not listening yet passes, and so does an image without `cat`.
+    """
+    for _ in range(_TIMEOUT_SECONDS // _TRIAL_SECONDS):
+        # Ignore the exit code, because one of the tables is missing if IPv6 is disabled.
+        _, lines = await _run_builder(
+            [builder, "exec", container, "cat", *SOCKET_TABLES], environment, _TIMEOUT_SECONDS
+        )
+        ports = list_listening_ports("\n".join(lines))
+        if not ports or build.port in (None, *ports):
+            return
+        # A slow server may open a port for metrics first.
+        await _run_builder([builder, "wait", container], environment, _TRIAL_SECONDS)
+    raise BevelError(
+        Code.BUILD_FAILED,
+        f"The image of {build.subject} listens on port {ports[0]} instead of {build.port}.",
+        remedy=f"The clusters are unchanged. Make the server listen on 0.0.0.0:{build.port} in its Dockerfile or start script.",
+    )
 
 
 async def _run_builder(

@@ -31,3 +31,5 @@ class ImageBuild:
 
     Empty to skip the test.
     """
+    port: int | None = None
+    """The TCP port on which the server must listen."""

@@ -9,6 +9,7 @@ from dataclasses import replace
 from bevel_tui.platforms.fabric import names
 from bevel_tui.platforms.fabric.definitions.policies import Policy, can_endorse, parse_policy
 from bevel_tui.platforms.fabric.settings import REGISTRY, Chaincode
+from bevel_tui.records.image_registries import is_missing_account
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import UNUSABLE, PresetProblem, YamlPath, error, warning
 from bevel_tui.records.text.enumerations import join_names
@@ -200,6 +201,13 @@ def _check_external(network: Network, chaincode: Chaincode, path: YamlPath) -> I
             "chaincode-registry",
             (*path, "source"),
             f"the image of {chaincode.name} needs a registry that the clusters can pull from; add `registry: HOST/PATH` to the chaincode",
+        )
+    elif chaincode.source is not None and is_missing_account(chaincode.registry or ""):
+        yield error(
+            UNUSABLE,
+            (*path, "source"),
+            f"the image of {chaincode.name} cannot be pushed to {chaincode.registry} without an account name; "
+            f"set `registry: {chaincode.registry}/ACCOUNT` on the chaincode",
         )
     if names.has_system_channel(network):
         yield error(

@@ -275,6 +275,17 @@ async def test_an_image_that_exits_is_refused_with_its_log(tmp_path: Path, envir
     await build_images.try_image(build, "docker", {**environment, "FAILS": "docker run"})
 
 
+async def test_an_image_that_listens_on_another_port_is_refused(tmp_path: Path, environment: dict[str, str]) -> None:
+    table = 'for port in $PORTS; do echo "   0: 00000000:$port 00000000:0000 0A 00000000:00000000"; done'
+    (tmp_path / "bin" / "docker").write_text(BUILDER + f"case $1 in exec) {table} ;; esac\n")
+    build = find_build(write_preset(tmp_path, GO))
+    with pytest.raises(BevelError) as caught:
+        await build_images.try_image(build, "docker", {**environment, "PORTS": f"{7052:04X}"})
+    assert caught.value.message == "The image of chaincode assets listens on port 7052 instead of 9999."
+    await build_images.try_image(build, "docker", {**environment, "PORTS": f"{7052:04X} {9999:04X}"})
+    await build_images.try_image(build, "docker", {**environment, "FAILS": "docker exec"})
+
+
 def test_the_recorded_version_of_a_folder_is_no_edit(tmp_path: Path) -> None:
     preset = load.load(write_preset(tmp_path, {**GO, f"{COUCHDB}/indexes/size.json": INDEX}))
     deployed = build_images.read_versions(preset)

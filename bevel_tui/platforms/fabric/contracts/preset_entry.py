@@ -15,10 +15,11 @@ from bevel_tui.platforms.fabric.names import (
     chaincodes,
     list_custom_msp_ids,
 )
-from bevel_tui.platforms.fabric.settings import Chaincode
+from bevel_tui.platforms.fabric.settings import REGISTRY, Chaincode
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.records.contracts import ContractSource
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.image_registries import is_missing_account
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import format_path, printable
 from bevel_tui.records.text import text_files
@@ -56,8 +57,8 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
         )
     fields = entries[name].model_dump(exclude_defaults=True, exclude=_REPLACED) if name in entries else {"name": name}
     fields |= _read_request(network, source, name)
-    has_registry = network.registry is not None and bool(network.registry.server)
-    if source.default_registry and not has_registry:
+    login_server = network.registry.server if network.registry else None
+    if source.default_registry and not _is_push_target(login_server):
         fields.setdefault("registry", source.default_registry)
     if preset_folder is None:
         fields["source"] = str(folder)
@@ -65,12 +66,23 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
         fields["source"] = _make_relative(folder, preset_folder.resolve())
     entries[name] = _validate_entry(name, fields, preset_folder)
     read_source(entries[name])
-    if entries[name].registry is None and not has_registry:
-        remedy = "Add --registry HOST/PATH with a registry that you can push to and that the clusters can pull from."
-        raise BevelError(
-            Code.USAGE, f"The preset does not specify a registry for the image of chaincode {name}.", remedy=remedy
-        )
+    _require_push_target(entries[name], login_server)
     return network.model_copy(update={"platform": settings.model_copy(update={"chaincodes": tuple(entries.values())})})
+
+
+def _is_push_target(registry: str | None) -> bool:
+    return registry is not None and bool(re.fullmatch(REGISTRY, registry)) and not is_missing_account(registry)
+
+
+def _require_push_target(chaincode: Chaincode, login_server: str | None) -> None:
+    registry = chaincode.registry or login_server
+    if registry and is_missing_account(registry):
+        message = f"The image of chaincode {chaincode.name} cannot be pushed to {registry} without an account name."
+        raise BevelError(Code.USAGE, message, remedy=f"Add --registry {registry}/ACCOUNT with your account or project.")
+    if not _is_push_target(registry):
+        message = f"The preset does not specify a registry for the image of chaincode {chaincode.name}."
+        remedy = "Add --registry HOST/PATH with a registry that you can push to and that the clusters can pull from."
+        raise BevelError(Code.USAGE, message, remedy=remedy)
 
 
 def _validate_entry(name: str, fields: Mapping[str, object], preset_folder: Path | None) -> Chaincode:

@@ -22,13 +22,14 @@ _WRAPPER = "gradle/wrapper/gradle-wrapper"
 _JAVA_FOR_GRADLE = (((8, 5), 21), ((7, 3), 17), ((5, 0), 11), ((0, 0), 8))
 #: Go's contract API can only run as a server from version 1.2.0
 _OLD_CONTRACT_API = re.compile(rb"hyperledger/fabric-contract-api-go v1\.[01]\.\d+\s*$", re.MULTILINE)
+SERVER_PORT = 9999
 #: the Dockerfiles in fabric-samples take the port to expose from this argument
-BUILD_ARGUMENTS = ("CC_SERVER_PORT=9999",)
+BUILD_ARGUMENTS = (f"CC_SERVER_PORT={SERVER_PORT}",)
 #: the environment variables that a server gets in its pod [fabric-external-chaincode/templates/deployment.yaml]
 TRIAL_VARIABLES = (
     "CHAINCODE_ID=trial:0",
     "CORE_CHAINCODE_ID_NAME=trial:0",
-    "CHAINCODE_SERVER_ADDRESS=0.0.0.0:9999",
+    f"CHAINCODE_SERVER_ADDRESS=0.0.0.0:{SERVER_PORT}",
     "CORE_PEER_LOCALMSPID=trialMSP",
     "CHAINCODE_TLS_DISABLED=true",
 )

@@ -18,7 +18,12 @@ from pathlib import Path
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
-from bevel_tui.platforms.fabric.definitions.dockerfiles import BUILD_ARGUMENTS, TRIAL_VARIABLES, make_dockerfile
+from bevel_tui.platforms.fabric.definitions.dockerfiles import (
+    BUILD_ARGUMENTS,
+    SERVER_PORT,
+    TRIAL_VARIABLES,
+    make_dockerfile,
+)
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, INDEX_PATH, Chaincode, Fabric
 from bevel_tui.records import chart_files
@@ -109,6 +114,7 @@ def list_builds(network: Network) -> list[ImageBuild]:
                     write_context=partial(_write_context, chaincode),
                     arguments=BUILD_ARGUMENTS,
                     trial_variables=() if chaincode.env else TRIAL_VARIABLES,
+                    port=SERVER_PORT,
                 )
             )
     return builds
