@@ -38,7 +38,7 @@ def _print_groups() -> None:
     _print_group("Older setups", groups.superseded)
     click.secho("Other ledgers", bold=True)
     _print_wrapped("  ", ", ".join(shipped.list_other_ledgers()))
-    click.echo("\nTry one:   bevel-tui deploy --preset besu-haproxy --sandbox")
+    click.echo("Try one:   bevel-tui deploy --preset besu-haproxy --sandbox")
     click.echo("Copy one:  bevel-tui presets show besu-haproxy > my-network.yaml")
 
 

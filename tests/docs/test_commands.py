@@ -20,6 +20,7 @@ NOT_HERE = {
     r"curl -s localhost:8548 ": "it needs kubectl port-forward, which simulated clusters refuse",
     r"bevel-tui deploy .*--local": "clusters in containers: .ci/published-images runs it",
     r"bevel-tui (contract .* \./assets$|destroy fabric-two-clusters --purge-data)": "needs the network that --local creates",
+    r"bevel-tui deploy \w+-laptop ": "a small cluster: tests/docs/test_laptop_commands.py",
     r"kubectl get prometheus ": "needs the Prometheus operator's CRDs",
     r"bevel-tui export .*alert-rules": "needs monitoring: tests/operations/export/test_alert_rules.py exports one",
     r"bevel-tui (deploy .*--domain |presets .* eks\.yaml)": "cloud clusters: tests/docs/test_clusters_page.py",

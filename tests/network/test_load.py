@@ -292,7 +292,9 @@ def test_secret_references_are_not_resolved(monkeypatch: pytest.MonkeyPatch) -> 
 def test_shipped_presets_load_by_name_without_problems(name: str) -> None:
     # whose registry has licensed images, no shipped preset can know; and they run without any secret, so they keep
     # the passwords of Bevel's samples
-    expected = ("licence from R3", "password")
+    expected = ["licence from R3", "password"]
+    if name == "besu-laptop":  # four validators do not fit in 2 GiB
+        expected.append("Byzantine fault tolerance")
     assert [w for w in load_document(name).warnings if not any(words in w for words in expected)] == []
     assert load(f"{name}.yaml").name == name
 

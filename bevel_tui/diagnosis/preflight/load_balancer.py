@@ -27,6 +27,7 @@ USE_NODE_PORTS = (
     "that `bevel-tui plan` lists"
 )
 INSTALL_BALANCER = f"Install a load balancer controller, such as MetalLB. Or {USE_NODE_PORTS}."
+OMIT_GATEWAY = "A new network in a single cluster needs no load balancer if you set `gateway.type: none`."
 
 _CONTROLLER_PODS = r"load-?balancer|metallb|kube-vip|openelb|purelb|loxilb"
 METALLB_GROUP = "metallb.io"
@@ -98,7 +99,8 @@ def check_load_balancer(
     if facts.gets_addresses:
         return BalancerSupport(True, "Services get an address on this machine")
     if facts.provider in _LOCAL_REMEDIES:
-        return _warn(f"{facts.provider} has no load balancer by default", _LOCAL_REMEDIES[facts.provider])
+        remedy = f"{_LOCAL_REMEDIES[facts.provider]} Or {USE_NODE_PORTS}."
+        return _warn(f"{facts.provider} has no load balancer by default", remedy)
     if not facts.nodes or not facts.is_readable("Service") or not is_self_managed(facts):
         return BalancerSupport(None, "there is no LoadBalancer Service to show whether the cluster has a load balancer")
     return _warn(

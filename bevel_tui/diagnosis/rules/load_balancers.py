@@ -21,6 +21,7 @@ from bevel_tui.diagnosis.preflight.load_balancer import (
     EXCLUDED,
     INCLUDE_NODES,
     INSTALL_BALANCER,
+    OMIT_GATEWAY,
     excludes_all_nodes,
     explain_port_conflict,
     list_service_lb_pods,
@@ -74,7 +75,7 @@ def _report_silent_balancer(snapshot: ClusterSnapshot, service: KubeService, eff
         remedy = f"Check the pods and logs of {program.workloads[0]}, which creates the load balancers."
         command = kubectl(program.workloads[0].split("/")[1], "get pods")
         return report(f"{effect}: {program.described_state}.", remedy, command=command)
-    remedy = f"{INSTALL_BALANCER} If the cloud provider runs a controller, check the Service's loadBalancerClass and annotations."
+    remedy = f"{INSTALL_BALANCER} {OMIT_GATEWAY} If the cloud provider runs a controller, check the Service's loadBalancerClass and annotations."
     return report(f"{effect}.", remedy, command=kubectl(service.namespace, f"describe service {service.name}"))
 
 

@@ -127,6 +127,8 @@ class Proposal:
     #: the preset, with omitted defaults, domains and sizes filled in from the running network
     network: Network
     plan: Plan
+    #: the clusters in which this command chose the small size for a new network, because the preset sets no size
+    downsized_clusters: frozenset[str] = frozenset()
     #: the other networks in these clusters
     shared: OtherNetworks = field(default_factory=OtherNetworks)
     #: the founding record before the command (None for a new network), and the one to store. Rules should read

@@ -13,7 +13,7 @@ from bevel_tui.clusters.survey.providers import detect_provider
 from bevel_tui.diagnosis.preflight.access import describe_same_cluster
 from bevel_tui.diagnosis.preflight.facts import KINDS, ClusterFacts, list_node_addresses
 from bevel_tui.diagnosis.preflight.ip_family import check_ip_family
-from bevel_tui.diagnosis.preflight.load_balancer import check_load_balancer
+from bevel_tui.diagnosis.preflight.load_balancer import OMIT_GATEWAY, check_load_balancer
 from bevel_tui.diagnosis.preflight.storage import check_storage
 from bevel_tui.operations.deploy.admission.cloud_provider import ApiServer, ApiServerOf
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
@@ -146,8 +146,11 @@ def check_planned_load_balancers(proposal: Proposal, cluster: str, releases: Seq
             gets_addresses=running.answer(AssignsAddresses(cluster)),
         )
         problem = check_load_balancer(facts, [port.number("port") for port in service.ports], ref).problem
-        if problem:
-            obstacles.append(problem.at_step(cluster, step.id))
+        if problem is None:
+            continue
+        if len(proposal.network.clusters) == 1 and not proposal.was_deployed:
+            problem = replace(problem, remedy=f"{problem.remedy} {OMIT_GATEWAY}")
+        obstacles.append(problem.at_step(cluster, step.id))
     return obstacles
 
 

@@ -85,7 +85,7 @@ def _check_volumes(proposal: Proposal, cluster: str, releases: Sequence[PlannedR
 
 
 def _check_nodes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
-    obstacles = check_schedulability(proposal.running, proposal.network, releases)
+    obstacles = check_schedulability(proposal, releases)
     is_unschedulable = any(obstacle.code.startswith("POD-SCHED-") for obstacle in obstacles)
     return obstacles if is_unschedulable else obstacles + check_free_capacity(proposal.running, releases)
 

@@ -2,7 +2,7 @@
 
 The checks do no I/O. A deployment is only refused if its pods would not fit even on empty nodes, because other pods may
 finish or be evicted. Insufficient capacity is also just a warning if an autoscaler can add nodes, or if the preset sets
-sizes explicitly.
+sizes explicitly. A size that bevel-tui chose for a new network is not explicit.
 """
 
 from __future__ import annotations
@@ -16,7 +16,9 @@ from bevel_tui.network.model import Cluster, Network
 from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease
 from bevel_tui.operations.deploy.admission.quotas import Usage, measure_pod, select_replaced_pods
 from bevel_tui.plan.decide.obstacle import make_problem
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import capacity
+from bevel_tui.plan.observed.node_hosts import count_hosts, measure_hosts
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.platforms.common.volumes import get_size, list_claims
@@ -31,6 +33,10 @@ _ARCHITECTURE = "kubernetes.io/arch"
 _AMD64_IMAGES = ("hyperledger/bevel-", "hyperledger-labs/")
 _CODES = {"cpu": "POD-SCHED-CPU", "memory": "POD-SCHED-MEM"}
 _RESOURCE_NAMES = {"cpu": "CPU", "memory": "memory"}
+_ENLARGE_VM = {
+    "cpu": "If the cluster runs in a VM (Docker Desktop, Colima, minikube), give the VM more CPUs.",
+    "memory": "If the cluster runs in a VM (Docker Desktop, Colima, minikube), give the VM more memory.",
+}
 _TERMINAL_PHASES = ("Succeeded", "Failed")
 #: Taints that a controller removes automatically once a node is ready or its maintenance is over.
 _TRANSIENT_TAINT = re.compile(
@@ -38,7 +44,7 @@ _TRANSIENT_TAINT = re.compile(
 )
 
 
-def check_schedulability(running: ObservedState, network: Network, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_schedulability(proposal: Proposal, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Return the obstacles to scheduling the pods of new releases. All `releases` must be in the same cluster.
 
     The result is empty if the user is not allowed to list nodes.
@@ -46,6 +52,8 @@ def check_schedulability(running: ObservedState, network: Network, releases: Seq
     new_releases = [release for release in releases if release.is_new]
     if not new_releases:
         return []
+    running = proposal.running
+    network = proposal.network
     first = new_releases[0].step
     cluster = network.cluster(first.cluster)
     nodes = _list_nodes(running, first.cluster)
@@ -60,8 +68,11 @@ def check_schedulability(running: ObservedState, network: Network, releases: Seq
         if not capacity.creates_nodes_for_pods(nodes):
             problems.append(_describe_taints(taints, can_grow=capacity.can_grow(running, cluster.name)))
     elif resource := find_insufficient_resource(nodes, workloads):
-        can_grow = capacity.can_grow(running, cluster.name)
-        problems.append(_describe_shortage(network, cluster, nodes, resource, can_grow=can_grow))
+        remedy, is_certain = _advise_on_shortage(proposal, cluster)
+        if not capacity.is_in_cloud(cluster.provider, nodes) and not capacity.can_grow(running, cluster.name):
+            remedy = f"{remedy} {_ENLARGE_VM[resource]}"
+        cause = _describe_shortage(nodes, workloads, resource)
+        problems.append(make_problem(_CODES[resource], cause, remedy, is_certain=is_certain))
     return [problem.at_step(cluster.name, first.id) for problem in problems]
 
 
@@ -187,35 +198,59 @@ def find_insufficient_resource(
             return "cpu"
         free["cpu"] -= cpu
         free["memory"] -= memory
-    return None
+    # The scheduler overcommits a host that several nodes share. That only slows down a CPU, but memory runs out.
+    return "memory" if _sum_requests(workloads, "memory") > measure_hosts(nodes, "memory") else None
 
 
-def _describe_shortage(
-    network: Network, cluster: Cluster, nodes: Sequence[KubeObject], resource: str, *, can_grow: bool
-) -> Problem:
-    largest = max((node.status.text("allocatable", resource) or "0" for node in nodes), key=quantity)
+def _sum_requests(workloads: Sequence[Workload], resource: str) -> float:
+    """Return the cores or bytes that the long-running pods request."""
+    return sum(usage[f"requests.{resource}"] for usage, _ in _list_long_running_pods(workloads)) / 1000
+
+
+def _describe_shortage(nodes: Sequence[KubeObject], workloads: Sequence[Workload], resource: str) -> str:
+    requested = _format_amount(_sum_requests(workloads, resource), resource)
+    largest = _format_amount(max(number(node.status.text("allocatable", resource)) or 0 for node in nodes), resource)
+    if len(nodes) == 1:
+        return f"the new pods request {requested}, but the cluster's only node has {largest}"
     tainted = len([node for node in nodes if _list_untolerated(node, PodSpec())])
-    node_count = "1 node" if len(nodes) == 1 else f"{len(nodes)} nodes"
-    if tainted:
-        node_count += f", {tainted} with taints"
-    cause = (
-        f"the new pods request more {_RESOURCE_NAMES[resource]} than the cluster has "
-        f"({node_count}; the largest has {largest})"
+    node_count = f"{len(nodes)} nodes ({tainted} with taints)" if tainted else f"{len(nodes)} nodes"
+    if count_hosts(nodes) == 1:
+        return f"the new pods request {requested}, but the cluster's {node_count} share one machine with {largest}"
+    return f"the new pods request {requested} and do not fit on the cluster's {node_count}; the largest has {largest}"
+
+
+def _format_amount(amount: float, resource: str) -> str:
+    return f"{amount / 2**30:.1f} GiB of memory" if resource == "memory" else f"{round(amount, 2):g} CPU"
+
+
+def _advise_on_shortage(proposal: Proposal, cluster: Cluster) -> tuple[str, bool]:
+    """Return the remedy for pods that do not fit, and whether to refuse the deployment."""
+    network = proposal.network
+    lower_requests = "Add nodes, or lower the requests in `pods.resources`."
+    if _has_explicit_size(proposal, cluster):
+        return lower_requests, False
+    if capacity.can_grow(proposal.running, cluster.name):
+        return "Make sure that the cluster's autoscaler is allowed to add nodes.", False
+    if not has_restricted_pods(network):  # the requests are the charts' own
+        return lower_requests, proposal.former_state is None
+    if cluster.name in proposal.downsized_clusters:
+        return (
+            f"Even the small size does not fit. Use fewer ledger nodes, as in the preset {network.platform.type}-laptop, "
+            "or set `pods.size: small` to deploy anyway."
+        ), True
+    return (
+        "Add nodes, or set `pods.size: small` in the preset. If you plan to add nodes later, set `pods.size: production`.",
+        True,
     )
-    is_sized = any(
-        settings.size or settings.model_fields_set & {*RESOURCE_FIELDS.values()}
-        for settings in _list_pod_settings(network, cluster)
-    )
-    if is_sized or not has_restricted_pods(network):
-        remedy = "Add nodes, or lower the requests in `pods.resources`."
-        is_certain = False
-    elif can_grow:
-        remedy = "Make sure that the cluster's autoscaler is allowed to add nodes."
-        is_certain = False
-    else:
-        remedy = "Add nodes, or set `pods.size: small` in the preset. If you plan to add nodes later, set `pods.size: production`."
-        is_certain = True
-    return make_problem(_CODES[resource], cause, remedy, is_certain=is_certain)
+
+
+def _has_explicit_size(proposal: Proposal, cluster: Cluster) -> bool:
+    """Return whether the sizes in the cluster come from the preset, or from the record of a running network."""
+    for settings in _list_pod_settings(proposal.network, cluster):
+        is_automatic = settings is cluster.pods and cluster.name in proposal.downsized_clusters
+        if (settings.size and not is_automatic) or settings.model_fields_set & {*RESOURCE_FIELDS.values()}:
+            return True
+    return False
 
 
 def _list_pod_settings(network: Network, cluster: Cluster) -> list[PodSettings]:
@@ -236,7 +271,7 @@ def _check_small_volumes(network: Network, cluster: Cluster, workloads: Sequence
     if sizes:
         cause = (
             f"the largest volume is {max(sizes, key=quantity)}, which is only enough for testing: cluster {cluster.name} "
-            "uses the small size, the default for a single-node cluster with little capacity"
+            "uses the small size"
         )
         yield make_problem(
             "PVC-FULL",
