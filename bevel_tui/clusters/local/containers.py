@@ -7,6 +7,7 @@ changes or is lost.
 
 from __future__ import annotations
 
+import os
 import secrets
 import shutil
 import socket
@@ -20,6 +21,7 @@ from bevel_tui.clusters import local_networks
 from bevel_tui.clusters.local import configuration
 from bevel_tui.clusters.local.cluster_startup import configure_dns, wait_for_pods
 from bevel_tui.clusters.local.engine import Engine, find_engine
+from bevel_tui.clusters.local.node_proxies import describe_unreachable_proxy
 from bevel_tui.clusters.local.preconditions import describe_low_inotify_limits, read_inotify_limits, require_resources
 from bevel_tui.clusters.local.preset import name_domain
 from bevel_tui.clusters.local.progress import ClusterSteps, Emit, report_waits
@@ -78,8 +80,9 @@ async def _bring_up(
         report(
             f"warning: {engine.name} no longer has {_name_clusters(lost)}. Recreated clusters have no keys or ledger data."
         )
-    if missing and limit_warning:
-        report(f"warning: {limit_warning}")
+    for warning in (limit_warning, describe_unreachable_proxy(engine.name, os.environ)):
+        if missing and warning:
+            report(f"warning: {warning}")
 
     async def create(name: str, registry_address: str) -> None:
         with steps.wait([name], "kind to create its node (the first time, kind pulls a large image)"):

@@ -92,6 +92,19 @@ async def start() -> LocalNetwork:
     return local
 
 
+async def test_a_loopback_proxy_is_reported_before_nodes_are_created(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("HTTPS_PROXY", "http://localhost:3128")
+    monkeypatch.setenv("NO_PROXY", "example.test")
+    before = machine.list_addresses()
+    at_warnings = []
+    network = use_local_clusters(api.load("besu-laptop"))
+    for _ in range(2):  # the second run creates no nodes
+        await start_clusters(network, lambda _: at_warnings.append(machine.list_addresses()), lambda _: None)
+    assert at_warnings == [before]
+
+
 async def test_new_clusters_are_reached_through_loopback_only(machine: Machine) -> None:
     local = await start()
     containers, network = machine.read()["containers"], use_local_clusters(api.load(NAME))
