@@ -46,6 +46,7 @@ def report_bug(error: BaseException) -> BugReport:
 
     text = mask_secrets("".join(traceback.format_exception(error)))
     log.debug("Unexpected exception\n%s", text.rstrip())
+    sys.audit("bevel_tui.bug", text)  # lets a test suite or a host program notice bugs that are handled
     while isinstance(error, BaseExceptionGroup):
         error = error.exceptions[0]
     summary = mask_secrets("".join(traceback.format_exception_only(error))).strip().partition("\n")[0]

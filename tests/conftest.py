@@ -15,7 +15,7 @@ from tests.guard import guarded
 from tests.offline.attempts import guard_environment, take_attempts
 from tests.stories import Story
 
-pytest_plugins = ["tests.timing", "tests.selection"]
+pytest_plugins = ["tests.timing", "tests.selection", "tests.reported_bugs"]
 
 # Machines are noisy: how long an example takes is a benchmark's business, not a test's.
 # A commit gets the same examples in every run. BEVEL_TUI_EXPLORE=1 draws new ones.

@@ -67,17 +67,20 @@ def run_command(*arguments):
     return ended.value.code
 
 
+@pytest.mark.usefixtures("expects_bug")
 def test_bug_in_a_command(monkeypatch, capsys):
     monkeypatch.setattr(locations, "sandboxes", raise_bug)
     assert run_command("paths") == 1
     assert_traceback_is_named(capsys.readouterr().err)
 
 
+@pytest.mark.usefixtures("expects_bug")
 async def test_bug_in_a_step():
     result = (await execute([Task("step")], raise_bug))["step"]
     assert_traceback_is_named(f"{result.problem.cause} {result.problem.remedy}")
 
 
+@pytest.mark.usefixtures("expects_bug")
 async def test_bug_before_the_first_step():
     network = api.load("fabric-one-cluster")
     run = entry_points.deploy(network, options=RunOptions(journal=False), parts=Backends(connect=raise_bug))
@@ -85,12 +88,14 @@ async def test_bug_before_the_first_step():
     assert_traceback_is_named(f"{last.error} {last.remedy}")
 
 
+@pytest.mark.usefixtures("expects_bug")
 async def test_bug_while_a_cluster_is_watched(kubeconfig):
     snapshot = await take_snapshot(WatchScope(contexts=("east",), kubeconfig=str(kubeconfig), connect=raise_bug))
     assert_traceback_is_named(snapshot.clusters[0].access.message)
 
 
 @pytest.mark.parametrize("in_worker", [False, True])
+@pytest.mark.usefixtures("expects_bug")
 async def test_bug_on_a_screen(capsys, in_worker):
     class Broken(BaseScreen):
         async def work(self):
@@ -107,6 +112,7 @@ async def test_bug_on_a_screen(capsys, in_worker):
 
 
 @pytest.mark.parametrize("in_task", [False, True])
+@pytest.mark.usefixtures("expects_bug")
 async def test_bug_in_the_background(capsys, in_task):
     async def work():
         raise_bug()
@@ -122,11 +128,13 @@ async def test_bug_in_the_background(capsys, in_task):
     assert_traceback_is_named(capsys.readouterr().err)
 
 
+@pytest.mark.usefixtures("expects_bug")
 async def test_a_recurring_bug_leaves_one_file():
     await execute([Task("first"), Task("second")], raise_bug)
     assert len(list(locations.logs().iterdir())) == 1
 
 
+@pytest.mark.usefixtures("expects_bug")
 def test_a_traceback_that_cannot_be_saved_is_in_the_debug_log(capsys):
     Path(os.environ["XDG_STATE_HOME"]).write_text("a file, so that even root cannot create the folder")
     with pytest.raises(KeyError) as raised:
@@ -137,6 +145,7 @@ def test_a_traceback_that_cannot_be_saved_is_in_the_debug_log(capsys):
     assert "in raise_bug" in capsys.readouterr().err
 
 
+@pytest.mark.usefixtures("expects_bug")
 async def test_planted_secrets_appear_nowhere(kubeconfig, monkeypatch, capsys):
     token = yaml.safe_load(kubeconfig.read_text())["users"][0]["user"]["token"]
     encoded = base64.b64encode(FROM_CLUSTER.encode()).decode()

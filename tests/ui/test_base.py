@@ -318,6 +318,7 @@ def test_writing_to_a_closed_terminal_does_not_fail(monkeypatch):
         assert os.write(terminal, b"frame") == 5
 
 
+@pytest.mark.usefixtures("expects_bug")
 async def test_a_session_always_has_a_last_word():
     async def breaks(control, stack):
         yield RunStarted(time=T0, network="n", plan="x", platform="besu", clusters=())

@@ -71,6 +71,7 @@ def test_a_terminal_without_utf8_gets_the_plain_wizard(tmp_path):
         assert "\\u" not in program.written
 
 
+@pytest.mark.usefixtures("expects_bug")
 async def test_a_crash_is_a_failure_and_shows_no_variables(capsys):
     class Broken(BaseScreen):
         def on_mount(self):

@@ -96,7 +96,9 @@ async def test_the_summary_follows_on_stdout(story):
         (RuntimeError("bug"), 1),
     ],
 )
-async def test_a_run_that_breaks_off_still_has_a_last_event(story, error, code):
+async def test_a_run_that_breaks_off_still_has_a_last_event(story, error, code, request):
+    if isinstance(error, RuntimeError):
+        request.getfixturevalue("expects_bug")
     out = io.StringIO()
     with pytest.raises(type(error)):
         await render(JsonLines(out), told(story.healthy_start, error))
@@ -109,6 +111,7 @@ async def test_a_stream_without_a_last_word_gets_one(story):
     assert finished.exit_code == ExitCode.FAILED
 
 
+@pytest.mark.usefixtures("expects_bug")
 async def test_the_view_is_closed_whatever_happens():
     closed = []
 

@@ -3,6 +3,8 @@
 Python imports this module at its start if the folder is in PYTHONPATH, so it also guards the programs that tests start.
 It imports nothing that Python has not loaded by then. The file is needed because the product handles the error like any
 other network failure. Programs in other languages are not guarded.
+
+It also records the bugs that bevel-tui reports, for `tests/reported_bugs.py`.
 """
 
 import errno
@@ -11,11 +13,13 @@ import sys
 
 #: names the file of attempts
 VARIABLE = "BEVEL_TUI_TEST_OUTSIDE"
+#: added to that name for the file of reported bugs
+BUGS_SUFFIX = ".bugs"
 
 _FILE_AT_START = os.environ.get(VARIABLE)  # a program may clear its environment
 _LOOKUPS = {"socket.getaddrinfo", "socket.gethostbyname"}
 _CALLS = {"socket.connect", "socket.sendto", "socket.sendmsg"}
-_EVENTS = {*_LOOKUPS, *_CALLS, "socket.gethostbyaddr"}
+_EVENTS = {*_LOOKUPS, *_CALLS, "socket.gethostbyaddr", "bevel_tui.bug"}
 
 
 def _is_address(host: str) -> bool:
@@ -31,6 +35,9 @@ def _is_this_machine(host: str) -> bool:
 def refuse_outside(event: str, arguments: tuple) -> None:
     """An audit hook. Raises OSError, as on a machine without a network."""
     if event not in _EVENTS:
+        return
+    if event == "bevel_tui.bug":  # a second hook would slow down every audited call
+        _record(arguments[0], BUGS_SUFFIX)
         return
     if event in _CALLS:
         if not isinstance(arguments[1], tuple) or not isinstance(arguments[1][0], str):
@@ -50,9 +57,9 @@ def refuse_outside(event: str, arguments: tuple) -> None:
     raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
 
 
-def _record(attempt: str) -> None:
+def _record(attempt: str, suffix: str = "") -> None:
     if path := os.environ.get(VARIABLE, _FILE_AT_START):
-        with open(path, "a") as file:  # noqa: PTH123 - pathlib is not loaded yet
+        with open(path + suffix, "a", encoding="utf-8", errors="replace") as file:  # noqa: PTH123 - pathlib is not loaded yet
             file.write(f"{attempt} by {' '.join(sys.argv)[-120:]!r}\n")
 
 

@@ -185,6 +185,7 @@ async def test_slots_given_back_early_let_the_next_one_start() -> None:
 
 
 @pytest.mark.looptime(start=0)
+@pytest.mark.usefixtures("expects_bug")
 async def test_timeout_or_exception_fails_only_its_task() -> None:
     async def perform(task: Task, hold: TaskHold) -> Result:
         if task.id == "raises":
