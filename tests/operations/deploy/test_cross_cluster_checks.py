@@ -21,6 +21,7 @@ from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_s
 from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, execute
+from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HostProbe, ProbeLog
 from bevel_tui.records.checks import CheckResult
@@ -190,6 +191,65 @@ async def test_blocked_path_between_clusters_gives_exit_code_5(world: Any) -> No
     assert (events[-1].outcome, events[-1].exit_code) == ("unreachable", 5)
     assert events[-1].error == "east/matrix: east -> east: refused"
     assert finished(events)["east/check"].outcome == "ok"
+
+
+def read_marks(world: Any) -> dict[str, str]:
+    inventory = world.clusters["east"].objects["v1", "ConfigMap", "bevel-tui", "bevel-tui-supply"]
+    return inventory["metadata"].get("annotations", {})
+
+
+async def test_failed_checks_are_repeated_until_they_pass(world: Any) -> None:
+    world.reach.barred.add(("east", "east"))
+    for _ in range(3):
+        assert (await world.run())[-1].exit_code == 5
+        assert read_marks(world) == {FAILED_CHECKS: "matrix"}
+    world.reach.barred.clear()
+    assert paths(await world.run()) == {"east -> east": "ok"}
+    before = world.versions()
+    assert paths(await world.run()) == {} and world.versions() == before
+    assert world.reach.transactions_sent == 1
+
+
+async def test_a_failure_from_here_also_makes_the_next_run_start_pods(world: Any) -> None:
+    world.reach.failing.add("rpc")
+    await world.run()
+    world.reach.failing.clear()
+    assert paths(await world.run()) == {"east -> east": "ok"}
+
+
+async def test_an_unchanged_network_that_has_passed_is_never_marked(world: Any) -> None:
+    await world.run()
+    world.reach.failing.add("rpc")
+    before = world.versions()
+    assert (await world.run())[-1].exit_code == 5
+    assert world.versions() == before
+
+
+async def test_a_run_without_pods_keeps_the_mark_unless_the_preset_disables_them(world: Any) -> None:
+    world.reach.barred.add(("east", "east"))
+    await world.run()
+    events = await world.run(vantage="here")
+    assert events[-1].exit_code == 0
+    assert [event.cluster for event in events if event.type == "notice" and event.level == "warning"] == ["east"]
+    assert FAILED_CHECKS in read_marks(world)
+    world.network = world.network.model_copy(update={"probe": Probe(pods=False)})
+    await world.run()
+    assert read_marks(world) == {}
+
+
+async def test_failed_transaction_is_repeated_without_making_the_network_look_new(world: Any) -> None:
+    async def fail(rounds: CheckRounds) -> list[CheckResult]:
+        return [CheckResult(id="ledger-transaction", cluster="east", target="supply", status="failed", summary="no")]
+
+    send, world.reach.transactions = world.reach.transactions, fail
+    assert [(await world.run())[-1].exit_code for _ in range(2)] == [5, 5]
+    world.reach.transactions = send
+    world.plan = world.plan.changed("east/alpha/genesis", values={"changed": True})
+    marks = []
+    world.reach.before_probe = lambda: marks.append(dict(read_marks(world)))
+    assert (await world.run())[-1].exit_code == 0
+    assert marks == [{FAILED_CHECKS: "transaction", OWED: "matrix"}]
+    assert (world.reach.transactions_sent, read_marks(world)) == (1, {})
 
 
 async def test_pods_also_check_paths_that_fail_from_here(world: Any) -> None:

@@ -235,6 +235,14 @@ def test_failed_check_is_reported_with_its_trace(form: saved_runs.Form) -> None:
     assert hop.name in saved_runs.render(facts.of(view), form)
 
 
+def test_unwritable_report_is_a_warning(state: Path) -> None:
+    journal(state, "r1", lines())
+    (state / "r1" / "report.html").mkdir()
+    warnings: list[str] = []
+    assert saved_runs.save(RunView.of(events()), warnings.append) is None
+    assert warnings == [f"The report could not be saved in {state / 'r1'}: Is a directory."]
+
+
 def test_found_by_name_beginning_path_and_latest(state: Path) -> None:
     import os
 
