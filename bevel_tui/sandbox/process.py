@@ -106,6 +106,7 @@ async def serve(
             stack.push_async_callback(runtime.stop)
             await runtime.start(clients, domains=tuple(domains))
             for name, server in servers.items():
+                runtime.world.sites[name].volumes = server.volumes
                 server.commands = partial(run_command, runtime.world, name)
                 server.connect_pod = partial(runtime.gateways.connect_pod, name)
             entries = await apply_imitations(runtime.world, servers, imitations)

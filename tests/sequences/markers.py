@@ -6,9 +6,7 @@ Like `audit`, this module imports nothing of the product.
 
 from __future__ import annotations
 
-import io
 import re
-import tarfile
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from typing import Any, NamedTuple
@@ -45,20 +43,20 @@ class Markers:
         self._network = network
         #: whether nodes outside the clusters have all blocks
         self.has_partner_chain = False
-        self._markers_by_archive: dict[bytes, int] = {}
+        self._markers_by_content: dict[bytes, int] = {}
         self._newest: dict[Claim, int] = {}
 
     def write(self, outsiders: Collection[str]) -> None:
         """Write the next marker, and forget those that were deleted by hand since the last command."""
         volumes = list(self._list_volumes())
         self._newest = {volume.claim: volume.marker for volume in volumes if self._is_current(volume)}
-        marker = len(self._markers_by_archive) + 1
-        archive = _pack(f"marker {marker}\n".encode())
-        self._markers_by_archive[archive] = marker
+        marker = len(self._markers_by_content) + 1
+        content = f"marker {marker}\n".encode()
+        self._markers_by_content[content] = marker
         for volume in volumes:
             is_stale = volume.claim in self._newest and not self._is_current(volume)  # `take_losses` must see that
             if volume.is_in_use and volume.context not in outsiders and not is_stale:
-                self._servers[volume.context].volumes.write(volume.name, archive)
+                self._servers[volume.context].volumes.get_static_files(volume.name)["ledger"] = content
                 self._newest[volume.claim] = marker
 
     def take_losses(self, consent: Consent, outsiders: Collection[str]) -> list[str]:
@@ -109,7 +107,7 @@ class Markers:
             name = claim["metadata"]["name"]
             volume = claim["spec"].get("volumeName")
             if volume:
-                marker = self._markers_by_archive.get(server.volumes.read(volume), 0)
+                marker = self._markers_by_content.get(server.volumes.get_static_files(volume).get("ledger"), 0)
                 yield _Volume(Claim(namespace, name), context, volume, marker, name in used)
 
 
@@ -123,13 +121,3 @@ def _has_consent(claim: Claim, consent: Consent) -> bool:
     if consent.verb == "cleanup":  # by itself, it only agrees to delete redundant copies
         consent = replace(consent, purges=False)
     return "older-volume" in consent.names or consent.covers(claim.namespace, claim.name, creator="")
-
-
-def _pack(content: bytes) -> bytes:
-    """Return the archive of a simulated volume with one file."""
-    packed = io.BytesIO()
-    entry = tarfile.TarInfo("ledger")
-    entry.size = len(content)
-    with tarfile.open(fileobj=packed, mode="w:gz") as archive:
-        archive.addfile(entry, io.BytesIO(content))
-    return packed.getvalue()

@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from bevel_tui.sandbox.apiserver.state import VolumeFiles
+from bevel_tui.sandbox.apiserver.volume_files import VolumeFiles
 from tests.sequences.audit import Consent
 from tests.sequences.markers import Markers
 

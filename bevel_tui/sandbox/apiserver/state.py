@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import io
 import socket
-import tarfile
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
 
@@ -22,6 +20,7 @@ from bevel_tui.sandbox.apiserver.logs import LogStore
 from bevel_tui.sandbox.apiserver.rbac import AUTHENTICATED, MASTERS, AccessControl, User
 from bevel_tui.sandbox.apiserver.store import Store, StoreEvent
 from bevel_tui.sandbox.apiserver.verbs import Api
+from bevel_tui.sandbox.apiserver.volume_files import VolumeFiles
 from bevel_tui.sandbox.kubeconfig import KubeconfigEntry
 from bevel_tui.sandbox.server_certificates import CertificateAuthority
 
@@ -135,32 +134,3 @@ class Counts:
                 {"user": u, "verb": v, "resource": r, "count": n} for (u, v, r), n in sorted(self.requests.items())
             ],
         }
-
-
-class VolumeFiles:
-    """The contents of volumes, stored as archives and keyed by volume name."""
-
-    def __init__(self) -> None:
-        self._archives: dict[str, bytes] = {}
-
-    def read(self, volume: str) -> bytes:
-        """Return a volume's contents as an archive. A new volume has one file, which contains the volume's name."""
-        return self._archives.setdefault(volume, _pack_ledger(f"written in volume {volume}\n".encode()))
-
-    def write(self, volume: str, archive: bytes) -> None:
-        """Replace a volume's contents. Raise ValueError if `archive` is not a valid gzipped tar archive."""
-        try:
-            with tarfile.open(fileobj=io.BytesIO(archive), mode="r:gz") as read:
-                read.getmembers()
-        except (tarfile.TarError, EOFError, OSError) as error:
-            raise ValueError(str(error)) from None
-        self._archives[volume] = archive
-
-
-def _pack_ledger(content: bytes) -> bytes:
-    packed = io.BytesIO()
-    entry = tarfile.TarInfo("ledger")
-    entry.size = len(content)
-    with tarfile.open(fileobj=packed, mode="w:gz") as archive:
-        archive.addfile(entry, io.BytesIO(content))
-    return packed.getvalue()

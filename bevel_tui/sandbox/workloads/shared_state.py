@@ -14,6 +14,7 @@ from typing import Any, Literal, Protocol, TypeVar, cast
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ServedPort
+from bevel_tui.sandbox.apiserver.volume_files import VolumeFiles
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.ledger_certificates import names_of, signed_by
 from bevel_tui.sandbox.name_server import NameServer
@@ -73,6 +74,7 @@ class Site:
     background_tasks: BackgroundTasks = field(default_factory=BackgroundTasks)
     #: The node that the scheduler chose for each pod, by pod UID.
     chosen_nodes: dict[str, str] = field(default_factory=dict)
+    volumes: VolumeFiles = field(default_factory=VolumeFiles)
 
 
 @dataclass(frozen=True, slots=True)

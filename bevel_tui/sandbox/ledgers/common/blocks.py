@@ -1,18 +1,23 @@
 """Tracks the blocks of a simulated chain and the height of each node.
 
-Validators with empty volumes start at block 0, even if disconnected nodes already have later blocks. This forks the
-chain, so the two groups have different blocks at the same heights. Once they reconnect, all nodes adopt the longest
-chain.
+Validators with empty or restored volumes continue from their own last block, even if disconnected nodes already have
+later blocks. This forks the chain, so the two groups have different blocks at the same heights. Once they reconnect, all
+nodes adopt the longest chain.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection
+import json
+from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
+from functools import partial
 
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names, is_restored
 from bevel_tui.sandbox.workloads.shared_state import Site
+
+#: The file in a node's database folder that identifies its latest block.
+_HEAD_FILE = "simulated-head"
 
 
 @dataclass(eq=False, slots=True)
@@ -60,7 +65,8 @@ class Blocks:
     copies: dict[str, tuple[Branch, int]] = field(default_factory=dict)
     #: The volumes of the nodes that are connected to a quorum of validators.
     front: frozenset[str] = frozenset()
-    _forks: int = 0
+    #: All branches but the first, by name.
+    forks: dict[str, Branch] = field(default_factory=dict)
 
     def copy(self, volume: str) -> tuple[Branch, int]:
         """Return the branch and number of the latest block in a volume. An empty volume has only block 0."""
@@ -82,8 +88,8 @@ class Blocks:
             branch, newest = max((self.copy(volume) for volume in volumes), key=lambda copy: copy[1])
             if has_quorum:
                 if int(branch.newest(now, self.period)) > newest:  # Only disconnected nodes have the later blocks.
-                    self._forks += 1
-                    branch = Branch(f"/{self._forks}", branch, newest, float(newest))
+                    branch = Branch(f"/{len(self.forks) + 1}", branch, newest, float(newest))
+                    self.forks[branch.name] = branch
                 self.front = volumes
                 active = branch
             self.copies.update(dict.fromkeys(volumes, (branch, newest)))
@@ -91,6 +97,14 @@ class Blocks:
             branch.turn(False, now, self.period)
         if active is not None:
             active.turn(True, now, self.period)
+
+
+@dataclass(frozen=True, slots=True)
+class SimulatedDatabase:
+    """A node's database: its folder in the volume, and a function that returns its files for a branch and a height."""
+
+    folder: str = "database"
+    generate: Callable[[Branch, int], dict[str, bytes]] | None = None
 
 
 @dataclass(slots=True)
@@ -102,11 +116,11 @@ class NodeVolumes:
     #: Maps a node key to the UID of the node's most recent claim.
     _last: dict[str, str] = field(default_factory=dict)
 
-    def identify(self, blocks: Blocks, site: Site, pod: Object, key: str) -> str:
+    def identify(self, blocks: Blocks, site: Site, pod: Object, key: str, database: SimulatedDatabase) -> str:
         """Return the UID of a node's volume claim, or of its pod if it has no volume. `key` identifies the node.
 
-        If an unknown claim is older than its StatefulSet, it was restored from a backup, so it inherits the blocks of
-        the node's previous volume.
+        A restored volume has the blocks that it had when it was copied. Real control planes and storage drivers restore
+        claims without any simulated files, so those inherit the blocks of the node's previous volume.
         """
         meta = pod["metadata"]
         if meta["uid"] in self._claims:
@@ -118,5 +132,25 @@ class NodeVolumes:
         previous = self._last.get(key)
         if claim not in blocks.copies and previous in blocks.copies and is_restored(site.view, pod, claim_objects[0]):
             blocks.copies[claim] = blocks.copies[previous]
+        volume = str(claim_objects[0]["spec"].get("volumeName"))
+        if not site.volumes.is_attached(volume):
+            _load_head(blocks, claim, site.volumes.read_files(volume).get(f"{database.folder}/{_HEAD_FILE}"))
+        site.volumes.attach(volume, partial(_generate_files, blocks, claim, database))
         self._claims[meta["uid"]] = self._last[key] = claim
         return claim
+
+
+def _generate_files(blocks: Blocks, claim: str, database: SimulatedDatabase) -> dict[str, bytes]:
+    branch, number = blocks.copy(claim)
+    files = database.generate(branch, number) if database.generate else {}
+    files[_HEAD_FILE] = json.dumps([branch.name, number]).encode()
+    return {f"{database.folder}/{name}": content for name, content in files.items()}
+
+
+def _load_head(blocks: Blocks, claim: str, head: bytes | None) -> None:
+    if head:
+        name, number = json.loads(head)
+        branch = blocks.forks.get(name, blocks.first)
+        if not branch.making:  # The file may be from another sandbox.
+            branch.made = max(branch.made, number)
+        blocks.copies[claim] = (branch, number)

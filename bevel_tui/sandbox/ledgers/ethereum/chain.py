@@ -25,8 +25,9 @@ from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.patch_names import BALANCE_CHECK_VARIABLE, PEERS_VARIABLE
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, format_api_variables, read_apis
 from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod
-from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes
+from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes, SimulatedDatabase
 from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, transactions
+from bevel_tui.sandbox.ledgers.ethereum.database_log import encode_besu_log, encode_geth_log
 from bevel_tui.sandbox.ledgers.ethereum.partner_chain import INITIAL_HEIGHT, VOLUME, PartnerChain, parse_joined
 from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, extra_data, key_of, parse_integer, validators_of
 from bevel_tui.sandbox.ledgers.ethereum.rule_changes import RuleClock
@@ -140,12 +141,12 @@ class _NodeGroup:
     """A group of connected nodes with the same rules.
 
     `addresses` contains the addresses of all nodes, while `voters` excludes the nodes that an injected fault keeps from
-    voting.
+    voting, and maps each address to its volume.
     """
 
     volumes: frozenset[str]
     addresses: frozenset[str]
-    voters: frozenset[str]
+    voters: dict[str, str]
     rules: dict[str, int]
     has_partner: bool
 
@@ -259,10 +260,14 @@ class Ledger:
         )
         volumes = []
         for group in groups:
-            has_quorum = len(group.voters & tally.validators) >= quorum_size
-            volumes.append((group.volumes, has_quorum))
-            if not has_quorum:
+            voting = [volume for address, volume in group.voters.items() if address in tally.validators]
+            if len(voting) < quorum_size:
+                volumes.append((group.volumes, False))
                 continue
+            ahead = _list_volumes_ahead(blocks, group.volumes, voting, quorum_size)
+            volumes.append((group.volumes - ahead, True))
+            if ahead:
+                volumes.append((ahead, False))
             period = self.period(document, group.rules)
             if period != blocks.period:
                 blocks.update((), now)  # Blocks up to now use the previous period.
@@ -286,14 +291,15 @@ class Ledger:
 
     def _identify_volume(self, chain: str, node: SimulatedNode) -> str:
         """Return the ID of the volume that holds a node's blocks."""
-        return self._volumes.identify(self._blocks[chain], node.site, node.pod, node.key.public)
+        database = SimulatedDatabase("database" if node.config else "geth/chaindata", partial(_generate_log, node))
+        return self._volumes.identify(self._blocks[chain], node.site, node.pod, node.key.public, database)
 
     def _describe_group(self, chain: str, nodes: list[SimulatedNode]) -> _NodeGroup:
         voting = [node for node in nodes if not self.world.active_faults.is_stuck("vote", node.site.name, node.pod)]
         return _NodeGroup(
             volumes=frozenset(self._identify_volume(chain, node) for node in nodes),
             addresses=frozenset(node.key.address for node in nodes),
-            voters=frozenset(node.key.address for node in voting),
+            voters={node.key.address: self._identify_volume(chain, node) for node in voting},
             rules=self.read_rules(nodes[0]),
             has_partner=any(map(self.list_external_peers, nodes)),
         )
@@ -406,8 +412,13 @@ class Ledger:
     def read_accounts(self, node: SimulatedNode, *, is_pending: bool) -> accounts.Accounts:
         """Return the account state at a node's latest block, including pending transactions if `is_pending` is set."""
         sent = self._sent.get(node.chain, {})
-        newest = self.block_number(node)
-        contents = [item.content for item in sent.values() if is_pending or (item.place and item.place[1] <= newest)]
+        branch, newest = self._find_newest_block(node)
+        contents = []
+        for item in sent.values():
+            if item.place and branch.of(item.place[1]) is not item.place[0].of(item.place[1]):
+                continue
+            if is_pending or (item.place and item.place[1] <= newest):
+                contents.append(item.content)
         return accounts.Accounts(_parse_genesis(node.genesis)[0].get("alloc") or {}, contents)
 
     def transaction(self, node: SimulatedNode, name: str) -> dict[str, object] | None:
@@ -443,8 +454,7 @@ class Ledger:
 
     def block_hash(self, node: SimulatedNode, number: int) -> str:
         """Return a block's hash, which is the same on all nodes that are on the same branch."""
-        branch = self._find_newest_block(node)[0].of(number)
-        return "0x" + hashlib.sha256(f"{node.chain}{branch.name}{number}".encode()).hexdigest()
+        return "0x" + _hash_block(node.chain, self._find_newest_block(node)[0], number).hex()
 
     def timestamp(self, node: SimulatedNode, number: int) -> int:
         """Return a block's Unix timestamp. Its age is derived from simulated time, with blocks one period apart."""
@@ -547,6 +557,25 @@ class Ledger:
             ):
                 return component
         return None
+
+
+def _hash_block(chain: str, branch: Branch, number: int) -> bytes:
+    return hashlib.sha256(f"{chain}{branch.of(number).name}{number}".encode()).digest()
+
+
+def _generate_log(node: SimulatedNode, branch: Branch, number: int) -> dict[str, bytes]:
+    encode_log = encode_besu_log if node.config else encode_geth_log
+    return {"000004.log": encode_log(number, _hash_block(node.chain, branch, number))}
+
+
+def _list_volumes_ahead(blocks: Blocks, volumes: frozenset[str], voting: list[str], quorum_size: int) -> frozenset[str]:
+    """Return the volumes with blocks that a whole quorum is missing.
+
+    Real validators race between downloading those blocks and producing their own. The sandbox takes the bad outcome.
+    """
+    heights = sorted(blocks.copy(volume)[1] for volume in voting)
+    quorum_height = max(heights[:quorum_size], default=0)
+    return frozenset(volume for volume in volumes if blocks.copy(volume)[1] > quorum_height)
 
 
 def _follow_partners(blocks: Blocks, groups: list[_NodeGroup], now: float) -> None:

@@ -1,4 +1,4 @@
-"""Simulates how a channel's blocks propagate between connected orderers and from orderers to peers."""
+"""Finds the running peers and orderers, and the orderers that are connected well enough to produce blocks."""
 
 from __future__ import annotations
 
@@ -29,6 +29,14 @@ class RunningNode(NamedTuple):
         host, _, port = address.partition(":")
         component = reached(world, self.site, self.pod["metadata"]["namespace"], host, int(port))
         return identify_component(component)
+
+    def crash(self, world: World, port: int, *lines: str) -> None:
+        """End the process that listens on `port` with a panic."""
+        meta = self.pod["metadata"]
+        for container in world.running.get((self.site.name, meta["namespace"], meta["name"]), ()):
+            ports = {entry.get("containerPort") for entry in container.spec.get("ports") or ()}
+            if port in ports and container.status()["ready"]:
+                container.end(2, *lines)
 
     def read_settings(self) -> dict[str, str]:
         """Return the merged environment variables of the node's containers."""
@@ -72,15 +80,3 @@ def find_leader(world: World, channel: SimulatedChannel, orderers: Mapping[str, 
         if leader:
             return leader
     return None
-
-
-def block_height(
-    world: World, channel: SimulatedChannel, peer: str, peer_node: RunningNode, orderers: Mapping[str, RunningNode]
-) -> int:
-    """Return a peer's block height, which is up to date as long as the peer can reach one of the channel's orderers."""
-    running_orderers = channel.orderers & orderers.keys()
-    if peer not in channel.heights or any(
-        peer_node.reaches(world, address) in running_orderers for address in channel.consenters
-    ):
-        channel.heights[peer] = channel.height
-    return channel.heights[peer]

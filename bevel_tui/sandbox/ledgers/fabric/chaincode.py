@@ -22,6 +22,7 @@ from bevel_tui.platforms.fabric.patched_scripts import APPROVAL_EXISTS_LINE, COL
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT, RunningNode, running_nodes
 from bevel_tui.sandbox.ledgers.fabric.channels import connect_peer, require_msp
 from bevel_tui.sandbox.ledgers.fabric.ledgers import InstalledPackage, Ledgers, SimulatedChannel, SimulatedDefinition
+from bevel_tui.sandbox.ledgers.fabric.replication import synchronize
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import identify_node, write_call, write_definition
 from bevel_tui.sandbox.workloads.connections import is_hung
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
@@ -157,6 +158,7 @@ def _find_channel(context: PodContext, *peers: str) -> SimulatedChannel:
     if channel is None or any(peer not in channel.peers for peer in peers):
         raise context.fail(f"Error: proposal failed with status: 500 - channel '{name}' not found")
     member = context.env.get("CORE_PEER_LOCALMSPID", "")
+    synchronize(context.world, channel, ends_election=True)
     if not channel.trusts(member, context.files.get(f"{_FOLDER}/admin/msp/cacerts/ca.crt", b"")):
         raise context.fail(
             f"Error: proposal failed with status: 500 - access denied: channel [{name}] creator org [{member}]"

@@ -15,6 +15,7 @@ from bevel_tui.platforms.fabric.chart_facts import PEER_WAIT_LINE
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.replication import synchronize
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext, find_file
 
@@ -45,6 +46,7 @@ async def fetch_simulated_channel(context: PodContext, authority: bytes) -> Simu
     channel = context.world.ledger(Ledgers).channels.get(name)
     if channel is None or digest(certificate) not in channel.orderers:
         raise context.fail(f"Error: can't read the block: &{{NOT_FOUND}}\n{missing}")
+    synchronize(context.world, channel, ends_election=True)
     member = context.env.get("CORE_PEER_LOCALMSPID", "")
     readers = {*channel.members, *channel.block["orderer"]} - (channel.removed_orderer_msps - channel.members.keys())
     if member not in readers or not channel.trusts(member, authority):
@@ -85,6 +87,7 @@ async def join(context: PodContext) -> None:
         context.log("Peer has already joined the channel")
         return
     channel.peers.add(peer)
+    context.world.ledger(Ledgers).get_copies(peer)[name] = channel.head
     context.log("Successfully submitted proposal to join channel")
 
 

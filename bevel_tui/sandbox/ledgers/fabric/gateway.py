@@ -22,7 +22,7 @@ from bevel_tui.platforms.fabric import gateway_messages as messages
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
 from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
-from bevel_tui.sandbox.ledgers.fabric import blocks
+from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_endorsed
 from bevel_tui.sandbox.ledgers.fabric.config_messages import encode_config, encode_definitions
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
@@ -52,13 +52,14 @@ class _Call:
 
 
 def _open_channel(world: World, component: Component, name: str, creator: bytes, signed: bytes) -> SimulatedChannel:
-    """Authenticate a request and return its channel, or raise GrpcError.
+    """Authenticate a request and return its channel as the peer knows it, or raise GrpcError.
 
     `signed` is a protobuf message with the content in field 1 and the creator's signature in field 2.
     """
     channel = world.ledger(Ledgers).channels.get(name)
     if channel is None or digest(component.certificate or b"") not in channel.peers:
         raise GrpcError(Status.UNAVAILABLE, f"channel does not exist: {name}")
+    channel = replication.read_channel(world, channel, digest(component.certificate or b""))
     denied = GrpcError(
         Status.PERMISSION_DENIED, f"access denied: channel [{name}] creator org [{read_text(creator, 1)}]"
     )
@@ -164,7 +165,9 @@ def _encode_response(world: World, call: _Call) -> bytes:
     """Encode the Response message for a call. Only system chaincodes return a payload."""
     payload = b""
     if (call.chaincode, call.arguments[:1]) == ("qscc", [b"GetChainInfo"]):
-        payload = encode((1, call.channel.height))
+        head = call.channel.head
+        newest = head.height - 1
+        payload = encode((1, head.height), (2, bytes.fromhex(head.hash_block(newest))), (3, head.get_header(newest)[0]))
     elif (call.chaincode, call.arguments[:1]) == ("cscc", [b"GetChannelConfig"]):
         payload = encode_config(world, call.channel)
     elif (call.chaincode, call.arguments[:1]) == ("_lifecycle", [b"QueryChaincodeDefinitions"]):
@@ -227,7 +230,9 @@ def submit(world: World, component: Component, request: bytes) -> bytes:
     action = read_bytes(envelope, 1, 2, 1, 2)
     call = _read_call(world, component, envelope, read_bytes(action, 1))
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
-    leader = blocks.find_leader(world, call.channel, orderers)
+    channel = world.ledger(Ledgers).channels[call.channel_name]
+    replication.synchronize(world, channel, ends_election=True)
+    leader = blocks.find_leader(world, channel, orderers)
     settings = world.ledger(Ledgers).settings.get(component.pod["metadata"]["uid"], {})
     # A duration without a unit is interpreted as nanoseconds.
     is_timeout_too_short = settings.get("CORE_PEER_GATEWAY_BROADCASTTIMEOUT", "").isdecimal()
@@ -238,7 +243,7 @@ def submit(world: World, component: Component, request: bytes) -> bytes:
     identities = [base64.b64encode(endorser).decode() for endorser in endorsers]
     is_valid = is_endorsed(call.channel, call.definition, [read_text(endorser, 1) for endorser in endorsers])
     transaction = describe_call(creator, call.chaincode, call.definition.version, call.arguments, identities)
-    add_block(world, call.channel, {**transaction, "id": call.transaction}, 0 if is_valid else _POLICY_FAILURE)
+    add_block(world, channel, {**transaction, "id": call.transaction}, 0 if is_valid else _POLICY_FAILURE)
     return b""
 
 

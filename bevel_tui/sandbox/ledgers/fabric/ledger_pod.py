@@ -7,7 +7,7 @@ import json
 from typing import Any, NamedTuple
 
 from bevel_tui.platforms.fabric.ledger.ledger_script import PEER_FAILURES, SEARCHED
-from bevel_tui.sandbox.ledgers.fabric import blocks
+from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.ledgers.fabric.metrics import render_metrics_page
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import print_block
@@ -52,8 +52,8 @@ async def _read_height(context: PodContext, name: str, address: str) -> _Channel
         raise context.fail(
             f"received bad response, status 500: access denied for [GetChainInfo][{name}]: channel not found"
         )
-    orderers = blocks.running_nodes(context.world, blocks.ORDERER_PORT)
-    return _ChannelHeight(channel, blocks.block_height(context.world, channel, peer, running[peer], orderers), address)
+    known = replication.read_channel(context.world, channel, peer)
+    return _ChannelHeight(known, known.height, address)
 
 
 async def _query_peers(context: PodContext, name: str) -> _ChannelHeight | None:

@@ -3,17 +3,27 @@
 from __future__ import annotations
 
 import hashlib
+import json
 from collections import Counter, defaultdict
 from collections.abc import Collection, Mapping, Sequence
+from copy import deepcopy
 from dataclasses import dataclass, field
+from functools import lru_cache
 from typing import Any
 
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bevel_tui.platforms.fabric.definitions.policies import DEFAULT_POLICIES, is_channel_policy_met
+from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
 from bevel_tui.platforms.fabric.msp import Msp
 from bevel_tui.sandbox.clock import timestamp
+
+#: The fields of a `SimulatedChannel` that its blocks determine.
+_LEDGER_STATE = (
+    *("members", "consenters", "removed_orderer_msps", "authorities", "authority_keys", "administrators"),
+    *("revocations", "partners", "policies", "sequence", "batch", "anchors", "approvals", "committed", "initialized"),
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,6 +51,42 @@ class WrittenBlock:
     orderer: str
     #: The transaction's validation code.
     code: int = 0
+    #: The channel's configuration and chaincode definitions after this block.
+    state: Mapping[str, Any] = field(default_factory=dict, compare=False)
+
+
+@dataclass(frozen=True, slots=True)
+class ChannelCopy:
+    """One node's copy of a channel: the genesis block's data hash, the later blocks, and the last Raft term."""
+
+    genesis: bytes
+    blocks: tuple[WrittenBlock, ...] = ()
+    term: int = 1
+
+    @property
+    def height(self) -> int:
+        """The number of blocks, including the genesis block."""
+        return 1 + len(self.blocks)
+
+    def contains(self, other: ChannelCopy) -> bool:
+        """Return whether this copy has all the blocks of another."""
+        return self.genesis == other.genesis and self.blocks[: len(other.blocks)] == other.blocks
+
+    def get_header(self, number: int) -> tuple[bytes, bytes]:
+        """Return a block's previous hash and data hash."""
+        return (self.blocks[number - 1].previous, self.blocks[number - 1].data) if number else (b"", self.genesis)
+
+    def hash_block(self, number: int) -> str:
+        """Return the hash of a block's header, in hex."""
+        return hash_header(number, *self.get_header(number))
+
+
+@dataclass(eq=False, slots=True)
+class NodeVolume:
+    """The channels in a peer's or orderer's volume, by name."""
+
+    is_orderer: bool
+    copies: dict[str, ChannelCopy]
 
 
 @dataclass(slots=True)
@@ -78,11 +124,13 @@ class SimulatedChannel:
     committed: dict[str, SimulatedDefinition] = field(default_factory=dict)
     #: Maps each initialized chaincode to the sequence of its definition.
     initialized: dict[str, int] = field(default_factory=dict)
-    #: All blocks after the genesis block.
-    blocks: list[WrittenBlock] = field(default_factory=list)
+    #: The blocks after the genesis block, according to the last leader. Each node has its own `ChannelCopy`.
+    blocks: tuple[WrittenBlock, ...] = ()
+    genesis: bytes = field(init=False)
+    term: int = 2
     created: str = field(default_factory=timestamp)
-    #: The block height of each peer.
-    heights: dict[str, int] = field(default_factory=dict)
+    #: The orderers that started with another volume and have not caught up.
+    replaced: set[str] = field(default_factory=set)
     #: The peers that hold an approval's private data, keyed by chaincode, sequence and MSP.
     private: dict[tuple[str, int, str], set[str]] = field(default_factory=dict)
     #: The last heights of nodes that joined an earlier channel with the same name but a different genesis block.
@@ -95,6 +143,7 @@ class SimulatedChannel:
     emptied: set[str] = field(default_factory=set)
 
     def __post_init__(self) -> None:
+        self.genesis = hashlib.sha256(json.dumps(self.block, sort_keys=True).encode()).digest()
         known = self.block.get("organizations") or {}
         self.consenters = {f"{c['host']}:{c['port']}": c["certificate"] for c in self.block["consenters"]}
         self.authorities = {name: str(one.get("ca") or "") for name, one in known.items()}
@@ -105,6 +154,28 @@ class SimulatedChannel:
     def height(self) -> int:
         """The number of blocks, including the genesis block."""
         return 1 + len(self.blocks)
+
+    @property
+    def name(self) -> str:
+        """The channel's name."""
+        return str(self.block["channel"])
+
+    @property
+    def head(self) -> ChannelCopy:
+        """The copy of a node that is up to date."""
+        return ChannelCopy(self.genesis, self.blocks, self.term)
+
+    def save_state(self) -> dict[str, Any]:
+        """Return a copy of the configuration and the chaincode definitions."""
+        return deepcopy({name: getattr(self, name) for name in _LEDGER_STATE})
+
+    def continue_from(self, copy: ChannelCopy) -> None:
+        """Start a new term at a copy's last block, which undoes the changes in all other blocks."""
+        state = copy.blocks[-1].state if copy.blocks else SimulatedChannel(self.block).save_state()
+        for name, value in deepcopy(state).items():
+            setattr(self, name, value)
+        self.blocks = copy.blocks
+        self.term += 1
 
     def trusts(self, member: str, authority: bytes) -> bool:
         """Return whether the channel trusts the PEM CA certificate `authority` for the MSP `member`.
@@ -135,6 +206,7 @@ def hash_text(data: bytes) -> str:
     return hashlib.sha256(data.strip()).hexdigest()
 
 
+@lru_cache(maxsize=1024)
 def digest(pem: bytes) -> str:
     """Return the hash of a certificate's public key, which identifies a component even after a renewal.
 
@@ -168,13 +240,23 @@ class Ledgers:
 
     channels: dict[str, SimulatedChannel] = field(default_factory=dict)
     installed: dict[str, dict[str, InstalledPackage]] = field(default_factory=dict)
-    #: The UID of each node's volume claim, keyed by certificate digest.
-    volumes: dict[str, str] = field(default_factory=dict)
+    #: The volume with which each node last started, keyed by certificate digest.
+    volumes: dict[str, NodeVolume] = field(default_factory=dict)
+    #: The UID of each CA's volume claim, keyed by certificate digest.
+    ca_claims: dict[str, str] = field(default_factory=dict)
+    #: All volumes that nodes have used, keyed by cluster and volume name.
+    disks: dict[tuple[str, str], NodeVolume] = field(default_factory=dict)
+    #: The copy behind each block file and WAL that has been read from a volume, keyed by the file's contents.
+    saved: dict[bytes, ChannelCopy] = field(default_factory=dict)
     #: The TLS certificates (PEM) in channel configurations, keyed by their `digest`.
     certificates: dict[str, bytes] = field(default_factory=dict)
     #: Each peer's startup settings and metric counters, keyed by pod UID. Counters are keyed by metric name and labels.
     settings: dict[str, Mapping[str, str]] = field(default_factory=dict)
     counters: dict[str, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
+
+    def get_copies(self, node: str) -> dict[str, ChannelCopy]:
+        """Return the channels in a node's volume. Changing the result changes the volume."""
+        return self.volumes[node].copies if node in self.volumes else {}
 
     def store_consenter_certificate(self, pem: bytes) -> str:
         """Store a consenter's certificate and return the digest that identifies it in channel configurations."""

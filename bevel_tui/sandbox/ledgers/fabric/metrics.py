@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from bevel_tui.records.objects import Object
-from bevel_tui.sandbox.ledgers.fabric import blocks
+from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT, RunningNode
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
 from bevel_tui.sandbox.ledgers.fabric.orderers import record_raft_progress
@@ -58,7 +58,7 @@ def _generate_channel_metrics(
         blocks.identify_component(find_pod_component(world, site, pod, port)) for port in (PEER_PORT, ORDERER_PORT)
     )
     if peer in channel.peers:
-        height = blocks.block_height(world, channel, peer, RunningNode(site, pod), running)
+        height = replication.read_copy(world, channel, peer).height
         yield f'ledger_blockchain_height{{channel="{name}"}} {height}'
         known_count = _count_known_peers(world, channel, RunningNode(site, pod))
         yield f'gossip_membership_total_peers_known{{channel="{name}"}} {known_count}'
@@ -66,10 +66,10 @@ def _generate_channel_metrics(
         yield f'ledger_blockchain_height{{channel="{name}"}} {channel.outsiders[str(node)]}'
     if orderer in channel.orderers:
         record_raft_progress(world, channel)
-        yield f'ledger_blockchain_height{{channel="{name}"}} {channel.height}'
+        yield f'ledger_blockchain_height{{channel="{name}"}} {replication.read_copy(world, channel, orderer).height}'
     if orderer in channel.orderers and orderer in channel.consenters.values():  # Followers do not run Raft.
         consenters = blocks.find_quorum(world, channel, running, orderer)
-        leader = channel.choose_leader(consenters)
+        leader = None if replication.is_electing(world, channel, running) else channel.choose_leader(consenters)
         yield f'consensus_etcdraft_active_nodes{{channel="{name}"}} {len(consenters) if leader else 0}'
         yield f'consensus_etcdraft_cluster_size{{channel="{name}"}} {len(channel.consenters)}'
         yield f'consensus_etcdraft_is_leader{{channel="{name}"}} {int(leader == orderer)}'

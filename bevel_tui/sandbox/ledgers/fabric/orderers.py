@@ -9,9 +9,9 @@ from __future__ import annotations
 import re
 
 from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE
-from bevel_tui.sandbox.ledgers.fabric import blocks
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
-from bevel_tui.sandbox.ledgers.fabric.volumes import forget_node, get_certificate_digest, is_empty
+from bevel_tui.sandbox.ledgers.fabric import blocks, replication
+from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, Ledgers, SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.volumes import get_certificate_digest, mount_volume
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext, find_file
 from bevel_tui.sandbox.workloads.shared_state import World
 
@@ -51,10 +51,11 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, object]
     trust = await context.read_value("Secret", f"{orderer}-tls", "cacrt")
     error_prefix = f'osnadmin: error: Get "https://{url}/participation/v1/channels/{name}"'
     orderer_digest = digest(await context.connect(url, trust, error_prefix, 7055))
-    channels = context.world.ledger(Ledgers).channels
+    ledgers = context.world.ledger(Ledgers)
+    channels = ledgers.channels
     channel = channels.get(name)
     if channel is None or channel.block != block:
-        channel = channels[name] = _create_channel(block, channel)
+        channel = channels[name] = _create_channel(ledgers, block, channel)
     if orderer_digest in channel.orderers or orderer_digest in channel.outsiders:
         context.log(f"Channel {name}, is already created for url: {url}")
         return
@@ -64,18 +65,22 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, object]
         channel.emptied.add(orderer_digest)
         if 2 * len(channel.emptied) > len(channel.consenters):
             emptied = channel.emptied
-            channel = channels[name] = _create_channel(block, channel)
+            channel = channels[name] = _create_channel(ledgers, block, channel)
             channel.orderers |= emptied
             channel.outsiders = {node: height for node, height in channel.outsiders.items() if node not in emptied}
     channel.orderers.add(orderer_digest)
+    ledgers.get_copies(orderer_digest)[name] = ChannelCopy(channel.genesis)
     context.log(f'Status: 201\n{{"name": "{name}", "status": "active", "consensusRelation": "consenter"}}')
     if leadership is not None and channel.progress.get(orderer_digest) == leadership:
         channel.returned.add(orderer_digest)
-        _crash_orderer(context.world, orderer_digest, channel)
+        node = blocks.running_nodes(context.world, blocks.ORDERER_PORT).get(orderer_digest)
+        if node is not None:
+            node.crash(context.world, blocks.ORDERER_PORT, *_format_panic(channel))
     record_raft_progress(context.world, channel)
+    replication.synchronize(context.world, channel)
 
 
-def _create_channel(block: dict[str, object], previous: SimulatedChannel | None) -> SimulatedChannel:
+def _create_channel(ledgers: Ledgers, block: dict[str, object], previous: SimulatedChannel | None) -> SimulatedChannel:
     """Create a channel from a new genesis block.
 
     Nodes that joined `previous`, an earlier channel with the same name, remain on that earlier channel.
@@ -85,7 +90,7 @@ def _create_channel(block: dict[str, object], previous: SimulatedChannel | None)
         nodes = previous.peers | previous.orderers
         channel.outsiders = {
             **previous.outsiders,
-            **{node: previous.heights.get(node, previous.height) for node in nodes},
+            **{node: ledgers.get_copies(node).get(previous.name, previous.head).height for node in nodes},
         }
     return channel
 
@@ -103,21 +108,20 @@ async def start_orderer(context: PodContext) -> None:
     orderer = get_certificate_digest(context, blocks.ORDERER_PORT)
     if orderer is None:
         return
-    volumes = context.world.ledger(Ledgers).volumes
-    previous_volume = volumes.get(orderer)
-    empty = is_empty(context, orderer)
-    previous_keys = {node for node, volume in volumes.items() if volume == volumes.get(orderer)} - {orderer}
+    is_replaced = mount_volume(context, orderer, is_orderer=True)
+    running = blocks.running_nodes(context.world, blocks.ORDERER_PORT)
     for channel in context.world.ledger(Ledgers).channels.values():
-        if previous_keys & channel.orderers:  # With a new key, the orderer keeps its channels, but only as a follower.
-            channel.orderers = channel.orderers - previous_keys | {orderer}
-        if empty:
-            forget_node(channel, orderer)
-        elif previous_volume not in {None, volumes.get(orderer)} and orderer in channel.progress:
+        if is_replaced:
+            channel.replaced.add(orderer)
+        if is_replaced and orderer in channel.orderers and orderer in channel.progress:
             channel.returned.add(orderer)  # A restored volume is missing all entries since the backup.
         record_raft_progress(context.world, channel)
         if orderer in channel.returned and channel.progress.get(orderer) == find_leadership(context.world, channel):
             raise context.fail("\n".join(_format_panic(channel)), 2)
         channel.returned.discard(orderer)
+        if replication.is_outrun(context.world, channel, orderer, running):
+            raise context.fail(replication.SNAPSHOT_PANIC, 2)
+    context.site.background_tasks.start(replication.synchronize_later(context.world))
 
 
 def find_leadership(world: World, channel: SimulatedChannel) -> tuple[str, float] | None:
@@ -144,13 +148,3 @@ def _format_panic(channel: SimulatedChannel) -> tuple[str, str]:
         f"tocommit({channel.height}) is out of range [lastIndex(1)]. Was the raft log corrupted, truncated, or lost?"
     )
     return f"PANI 03c {message} channel={channel.block.get('channel')}", f"panic: {message}"
-
-
-def _crash_orderer(world: World, orderer: str, channel: SimulatedChannel) -> None:
-    node = blocks.running_nodes(world, blocks.ORDERER_PORT).get(orderer)
-    if node is None:
-        return
-    meta = node.pod["metadata"]
-    container = world.find_container(node.site.name, meta["namespace"], meta["name"], "fabric-orderer")
-    if container:
-        container.end(2, *_format_panic(channel))

@@ -11,7 +11,7 @@ import json
 from bevel_tui.protobuf import encode
 from bevel_tui.records.restricted_job import MARK
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.ledgers.fabric import blocks
+from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_endorsed
 from bevel_tui.sandbox.ledgers.fabric.channels import require_msp
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
@@ -55,6 +55,7 @@ async def _send_transaction(context: PodContext, name: str, channel_name: str) -
         if problem:
             return [f'silent {endorser} endorsement failure during query: "error in simulation: {problem}"']
     await _connect_orderer(context)
+    replication.synchronize(world, channel, ends_election=True)
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
     if blocks.find_leader(world, channel, orderers) is None:
         raise context.fail("got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
@@ -65,11 +66,12 @@ async def _send_transaction(context: PodContext, name: str, channel_name: str) -
     number = channel.height
     arguments = json.loads(context.env["CALL"] or context.env["METADATA"])["Args"]
     transaction = write_call(context, channel, name, arguments, version=definition.version, endorsers=peers.values())
+    written = channel.head
     await world.clock.sleep(1.0)
     lines = [f"sent {transaction} {name}:{arguments[0]} {started_at:.2f} {world.clock.now():.2f}"]
     running = blocks.running_nodes(world, blocks.PEER_PORT)
     for endorser, peer in peers.items():
-        has_block = peer in running and blocks.block_height(world, channel, peer, running[peer], orderers) > number
+        has_block = peer in running and replication.read_copy(world, channel, peer).contains(written)
         lines.append(
             f"read {endorser} {_encode_header(number) if has_block else f'- no such transaction ID [{transaction}] in index'}"
         )

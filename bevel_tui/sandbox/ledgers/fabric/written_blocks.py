@@ -7,10 +7,9 @@ import hashlib
 import json
 from collections.abc import Iterable, Mapping, Sequence
 
-from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
 from bevel_tui.protobuf import encode
 from bevel_tui.sandbox.clock import moment
-from bevel_tui.sandbox.ledgers.fabric import blocks
+from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, SimulatedDefinition, WrittenBlock
 from bevel_tui.sandbox.workloads.fake_containers import PodContext, find_file
 from bevel_tui.sandbox.workloads.service_backends import find_pod_component
@@ -107,14 +106,17 @@ def add_block(world: World, channel: SimulatedChannel, transaction: Mapping[str,
     leader = blocks.find_leader(world, channel, orderers)
     identity = identify_node(world, leader, blocks.ORDERER_PORT) if leader else ("", b"")
     header = encode((1, encode((1, base64.b64decode(serialize_identity(*identity))))))
-    channel.blocks.append(
+    replication.append_block(
+        world,
+        channel,
         WrittenBlock(
             transaction={**transaction, "id": transaction_id, "time": written_at.strftime("%Y-%m-%dT%H:%M:%S.%fZ")},
-            previous=_hash_last_block(channel),
+            previous=bytes.fromhex(channel.head.hash_block(number - 1)),
             data=hashlib.sha256(content).digest(),
             orderer=base64.b64encode(encode((2, header))).decode(),
             code=code,
-        )
+            state=channel.save_state(),
+        ),
     )
     return transaction_id
 
@@ -126,7 +128,7 @@ def print_block(name: str, channel: SimulatedChannel, number: int, node: str = "
     else:
         members = sorted(channel.block["application"])
         created = {"id": hashlib.sha256(name.encode()).hexdigest(), "time": channel.created, "type": _CONFIG}
-        block = WrittenBlock({**created, "creator": None, "members": members}, b"", _hash_first_data(channel), "")
+        block = WrittenBlock({**created, "creator": None, "members": members}, b"", channel.genesis, "")
     transaction = dict(block.transaction)
     identities = [transaction["creator"]]
     transaction["creator"] = 0
@@ -147,17 +149,6 @@ def print_block(name: str, channel: SimulatedChannel, number: int, node: str = "
         "transactions": [transaction],
     }
     return json.dumps(line, separators=(",", ":"))
-
-
-def _hash_last_block(channel: SimulatedChannel) -> bytes:
-    if not channel.blocks:
-        return bytes.fromhex(hash_header(0, b"", _hash_first_data(channel)))
-    last = channel.blocks[-1]
-    return bytes.fromhex(hash_header(len(channel.blocks), last.previous, last.data))
-
-
-def _hash_first_data(channel: SimulatedChannel) -> bytes:
-    return hashlib.sha256(json.dumps(channel.block, sort_keys=True).encode()).digest()
 
 
 # ---------------------------------------------------------------- identities

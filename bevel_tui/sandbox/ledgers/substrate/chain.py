@@ -16,7 +16,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from bevel_tui.records.objects import Object, Pod
-from bevel_tui.sandbox.ledgers.common.blocks import Blocks, NodeVolumes
+from bevel_tui.sandbox.ledgers.common.blocks import Blocks, NodeVolumes, SimulatedDatabase
 from bevel_tui.sandbox.workloads.connections import reached
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.pod_requirements import get_pod_script
@@ -64,7 +64,7 @@ class Chains:
     def identify(self, node: SubstrateNode) -> str:
         """Return the ID of the volume that holds a node's blocks."""
         blocks = self.blocks.setdefault(node.chain, Blocks(PERIOD))
-        return self.volumes.identify(blocks, node.site, node.pod, node.authority or node.uid)
+        return self.volumes.identify(blocks, node.site, node.pod, node.authority or node.uid, SimulatedDatabase())
 
 
 class State(NamedTuple):

@@ -1,0 +1,85 @@
+"""Writes a simulated node's channels in Fabric's file formats, and recognizes those files after a restore.
+
+Block headers and Raft positions are real, but the blocks carry no transactions and the WAL has no checksums
+[fabric: common/ledger/blkstorage/block_serialization.go; etcd: server/wal/encoder.go].
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+
+from bevel_tui.protobuf import encode
+from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, Ledgers, NodeVolume
+
+_BLOCK_FILE = re.compile(r"(?:ledgersData/chains/)?chains/([^/]+)/blockfile_000000")
+_WAL = "etcdraft/wal/{}/0000000000000000-0000000000000000.wal"
+_INDEX = "index/CURRENT"
+_ENTRY_RECORD = 2
+_STATE_RECORD = 3
+
+
+def generate_files(ledgers: Ledgers, volume: NodeVolume) -> dict[str, bytes]:
+    """Return a node's files by path, and remember which blocks they stand for."""
+    files = {}
+    for name, copy in volume.copies.items():
+        folder = "chains" if volume.is_orderer else "ledgersData/chains/chains"
+        block_file = _encode_blocks(copy)
+        files[f"{folder}/{name}/blockfile_000000"] = block_file
+        ledgers.saved[block_file] = copy
+        if volume.is_orderer:
+            wal = _encode_wal(copy)
+            files[_WAL.format(name)] = wal
+            ledgers.saved[wal] = copy
+    if volume.is_orderer:
+        files[_INDEX] = json.dumps({name: copy.height for name, copy in volume.copies.items()}).encode()
+    return files
+
+
+def load_copies(ledgers: Ledgers, files: Mapping[str, bytes], *, is_orderer: bool) -> dict[str, ChannelCopy]:
+    """Return the channels in a volume's files, except for those that another sandbox wrote.
+
+    Raise ValueError if an orderer's blocks don't belong to its WAL or its index.
+    """
+    copies = {}
+    indexed_heights = json.loads(files.get(_INDEX, b"{}"))
+    for path, content in files.items():
+        match = _BLOCK_FILE.fullmatch(path)
+        if match is None or content not in ledgers.saved:
+            continue
+        name = match[1]
+        copy = ledgers.saved[content]
+        if is_orderer:
+            logged = ledgers.saved.get(files.get(_WAL.format(name), b""))
+            if logged is None or {logged.height, indexed_heights.get(name, copy.height)} != {copy.height}:
+                raise ValueError(f"the blocks, WAL and index of channel {name} are from different copies")
+            copy = replace(copy, term=logged.term)
+        copies[name] = copy
+    return copies
+
+
+def _encode_blocks(copy: ChannelCopy) -> bytes:
+    content = bytearray()
+    for number in range(copy.height):
+        previous, data = copy.get_header(number)
+        fields: tuple[int | bytes, ...] = (number, data, previous, 0, 0)  # No transactions, and no metadata.
+        content += _encode_untagged(b"".join(map(_encode_untagged, fields)))
+    return bytes(content)
+
+
+def _encode_untagged(value: int | bytes) -> bytes:
+    return encode((1, value))[1:] or b"\0"
+
+
+def _encode_wal(copy: ChannelCopy) -> bytes:
+    records = [(_ENTRY_RECORD, encode((2, copy.term), (3, number + 1))) for number in range(copy.height)]
+    records.append((_STATE_RECORD, encode((1, copy.term), (3, copy.height))))
+    content = bytearray()
+    for kind, data in records:
+        record = encode((1, kind), (3, data))
+        padding = -len(record) % 8
+        length = len(record) | ((0x80 | padding) << 56 if padding else 0)
+        content += length.to_bytes(8, "little") + record + bytes(padding)
+    return bytes(content)
