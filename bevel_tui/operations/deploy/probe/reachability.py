@@ -34,6 +34,7 @@ from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries
 from bevel_tui.reachability.probe_pod import cluster_paths, external_nodes, service_checks
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HOP_SECONDS, HopProbe, HostProbe
+from bevel_tui.reachability.protocols.address_families import choose_address
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
@@ -413,7 +414,7 @@ class LiveReachability:
 
     def _remember_address(self, result: CheckResult) -> None:
         if result.id == "dns-address" and result.status != "failed" and "addresses" in result.facts:
-            self._host_addresses[result.target] = result.facts["addresses"].split()[0]
+            self._host_addresses[result.target] = choose_address(result.facts["addresses"].split(), result.target)
 
     def agreement(self, cluster: str, rounds: CheckRounds) -> list[CheckResult]:
         """Compare a cluster's nodes with all others to detect a different ledger, diverging state or missing peers."""
@@ -480,7 +481,7 @@ class LiveReachability:
         via = endpoint.host if is_direct else self._host_addresses.get(endpoint.host)
         if not via:
             lookup = await self._choose_resolver(access).lookup(endpoint.host, is_in_use=True)
-            via = next(iter(lookup.addresses), endpoint.host)
+            via = choose_address(lookup.addresses, endpoint.host)
         target = Target(endpoint.host, endpoint.port, via, dialer, self._network.probe.timeout, self._sockets)
         pem = (await read_ca_certificates(access, (endpoint,))).get(endpoint.id)
         token = (await read_tokens(access, (endpoint,))).get(endpoint.id)
