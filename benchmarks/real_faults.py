@@ -33,7 +33,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.platforms.ethereum.rpc_interfaces import CONTAINER as PROXY_CONTAINER
 from bevel_tui.platforms.ethereum.rpc_interfaces import TLS_SECRET
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
-from bevel_tui.records.snapshot import PlannedEndpoint
+from bevel_tui.records.snapshot import ClusterSnapshot, PlannedEndpoint
 
 #: seconds for a client, and for the diagnosis to fall silent after a repair
 CLIENT = 45.0
@@ -71,12 +71,19 @@ class Target:
         assert shape is not None
         return list_client_endpoints(shape, state)[0]
 
-    def kubectl(self, cluster: str, namespace: str, *words: str, text: str | None = None) -> str:
-        seen = self.snapshot.cluster(cluster)
-        assert seen is not None
+    def get_cluster(self, name: str) -> ClusterSnapshot:
+        cluster = self.snapshot.cluster(name)
+        assert cluster is not None
+        return cluster
+
+    def build_kubectl(self, cluster: str, namespace: str) -> list[str]:
+        seen = self.get_cluster(cluster)
         kubeconfig = seen.kubeconfig or self.options.kubeconfig
-        command = ["kubectl", "--context", seen.context, "-n", namespace, *words]
-        command += ["--kubeconfig", kubeconfig] if kubeconfig else []
+        command = ["kubectl", "--context", seen.context, "-n", namespace]
+        return [*command, "--kubeconfig", kubeconfig] if kubeconfig else command
+
+    def kubectl(self, cluster: str, namespace: str, *words: str, text: str | None = None) -> str:
+        command = [*self.build_kubectl(cluster, namespace), *words]
         return subprocess.run(command, input=text, text=True, stdout=subprocess.PIPE, check=True).stdout
 
     def read(self, cluster: str, namespace: str, *words: str) -> Any:

@@ -46,19 +46,19 @@ class Measurement:
         return f"{len(latencies):6} {self.failures:6} {median:8.2f} s {slow:8.2f} s {rate:9.1f}"
 
 
+def build_client_command(folder: Path) -> list[str]:
+    """Return the command to run in a folder of `bevel-tui connect`. It reads its job from the variable JOB."""
+    if (folder / "client.settings").exists():
+        # as text, so that Node.js finds the libraries in the folder
+        return ["node", "--input-type=module", "--eval", (HERE / "transactions_fabric.mjs").read_text()]
+    python = (folder / ".venv/bin/python").absolute()
+    return [str(python) if python.exists() else sys.executable, "-c", (HERE / "transactions_ethereum.py").read_text()]
+
+
 def send_writes(place: str, job: dict[str, object], measurement: Measurement) -> None:
     """Run the clients of one folder, and add their results. Exits if they cannot start."""
     folder, _, channel = place.partition("@")
-    if Path(folder, "client.settings").exists():
-        # as text, so that Node.js finds the libraries in the folder
-        command = ["node", "--input-type=module", "--eval", (HERE / "transactions_fabric.mjs").read_text()]
-    else:
-        python = Path(folder, ".venv/bin/python").absolute()
-        command = [
-            str(python) if python.exists() else sys.executable,
-            "-c",
-            (HERE / "transactions_ethereum.py").read_text(),
-        ]
+    command = build_client_command(Path(folder))
     environment = {**os.environ, "JOB": json.dumps({**job, "channel": channel})}
     done = subprocess.run(command, cwd=folder, env=environment, stdout=subprocess.PIPE, text=True, check=False)
     if done.returncode:

@@ -1,9 +1,13 @@
-"""The web3.py clients of transactions.py, which runs this text in a folder of `bevel-tui connect`."""
+"""The web3.py clients of transactions.py, which runs this text in a folder of `bevel-tui connect`.
+
+With `steady`, one client writes until it is stopped, and prints the hash of each confirmed transaction.
+"""
 
 import json
 import os
 import random
 import secrets
+import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -24,6 +28,23 @@ def connect_new_account() -> Web3:
     return w3
 
 
+def write(w3: Web3, poll_seconds: float) -> str:
+    """Send an empty transaction, and return its hash once it is in a block."""
+    transaction = w3.eth.send_transaction({"to": w3.eth.default_account, "gas": 21000})
+    w3.eth.wait_for_transaction_receipt(transaction, poll_latency=poll_seconds)
+    return transaction.to_0x_hex()
+
+
+def write_steadily() -> None:
+    """Use a new account for each transaction, so that one that an outage drops leaves no gap in the nonces."""
+    while True:
+        try:
+            print(write(connect_new_account(), 1.0), flush=True)
+        except (Web3Exception, OSError) as error:
+            print(error, file=sys.stderr)
+        time.sleep(1)
+
+
 def keep_writing(w3: Web3) -> None:
     """Send one transaction after the other until the time is over."""
     while time.monotonic() - began < JOB["seconds"]:
@@ -31,12 +52,14 @@ def keep_writing(w3: Web3) -> None:
             time.sleep(random.uniform(0, 2))
         sent = time.monotonic()
         try:
-            transaction = w3.eth.send_transaction({"to": w3.eth.default_account, "gas": 21000})
-            w3.eth.wait_for_transaction_receipt(transaction, poll_latency=0.1 if JOB["clients"] == 1 else 0.5)
+            write(w3, 0.1 if JOB["clients"] == 1 else 0.5)
             latencies.append(time.monotonic() - sent)
         except (Web3Exception, OSError) as error:
             errors.append(str(error))
 
+
+if JOB.get("steady"):
+    write_steadily()
 
 clients = [connect_new_account() for _ in range(JOB["clients"])]
 began = time.monotonic()

@@ -1,4 +1,5 @@
 // The Fabric clients of transactions.py, which runs this text in a folder of `bevel-tui connect`.
+// With `steady`, one client writes until it is stopped, and prints the ID of each confirmed transaction.
 import { createPrivateKey, randomUUID, sign } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
@@ -25,6 +26,7 @@ async function signWithOpenSsl(message) {
 
 const client = new grpc.Client(process.env.PEER_ADDRESS ?? settings.address, grpc.credentials.createSsl(Buffer.from(settings.tlsCa)), {
   'grpc.ssl_target_name_override': settings.host,
+  'grpc.max_reconnect_backoff_ms': 2000,
 });
 const withinAMinute = () => ({ deadline: Date.now() + 60_000 });
 const gateway = connect({
@@ -37,8 +39,19 @@ const gateway = connect({
   commitStatusOptions: withinAMinute,
 });
 const contract = gateway.getNetwork(job.channel || settings.chaincodes[chaincode] || settings.channel).getContract(chaincode);
-const write = () => contract.submitTransaction(name, ...args.map((text) => text.replaceAll('{key}', randomUUID())));
 const now = () => performance.now() / 1000;
+
+async function write() {
+  const commit = await contract.submitAsync(name, { arguments: args.map((text) => text.replaceAll('{key}', randomUUID())) });
+  const status = await commit.getStatus();
+  if (!status.successful) throw new Error(`The transaction is invalid, with code ${status.code}`);
+  return status.transactionId;
+}
+
+while (job.steady) {
+  await write().then(console.log, (error) => console.error(error.message));
+  await setTimeout(1000);
+}
 
 await write(); // opens the connections
 const latencies = [];
