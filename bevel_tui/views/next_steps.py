@@ -50,6 +50,8 @@ def after(
         return ()  # the error's remedy already explains what to do
     if rehearsal:
         return tuple(_after_rehearsal(preset, flags))
+    if finished.code == Code.NOT_ADMITTED and refused(finished):
+        return ()  # nothing was changed, so there is nothing to diagnose or continue
     local = find_local_network(network) if network is not None else None
     options = _write_options(preset, flags, kubeconfig, network, is_local=local is not None)
     if finished.exit_code in (ExitCode.OK, ExitCode.UNREACHABLE):
