@@ -27,8 +27,8 @@ from bevel_tui.clusters.socket_tables import SOCKET_TABLES, list_listening_ports
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.observed.observed_state import ObservedState
-from bevel_tui.plan.preset_env import read_preset_env
 from bevel_tui.platforms.common.image_build import ImageBuild
+from bevel_tui.platforms.common.pod_roles import read_preset_env
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice, StepFinished, StepOutcome, StepStarted, StepWaiting

@@ -17,6 +17,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     RenewedNode,
     find_refusal,
     parse_certificate,
+    read_dns_names,
 )
 from bevel_tui.records.errors import BevelError, Code
 
@@ -81,17 +82,6 @@ async def run_renewal_job(org: OrganizationRenewal, tasks: Sequence[Enrolment | 
     """Run the Job that enrols identities and queries nodes. Raises BevelError."""
     host = _ca_host(org.known.ca) if any(isinstance(task, Enrolment) for task in tasks) else ""
     return org.own.read_results(await run_script(org, org.own.build_renewal_job(org.namespace, tasks, host)))
-
-
-def read_dns_names(pem: bytes) -> tuple[str, ...]:
-    """Return the DNS names in a certificate's Subject Alternative Name extension."""
-    from cryptography import x509
-
-    try:
-        names = parse_certificate(pem).extensions.get_extension_for_class(x509.SubjectAlternativeName).value
-    except x509.ExtensionNotFound:
-        return ()
-    return tuple(names.get_values_for_type(x509.DNSName))
 
 
 def _ca_host(pem: bytes) -> str:

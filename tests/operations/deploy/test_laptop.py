@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import shlex
 from contextlib import aclosing
 
 import pytest
@@ -12,8 +14,9 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.preflight.load_balancer import OMIT_GATEWAY, USE_NODE_PORTS
 from bevel_tui.network import load, shipped
-from bevel_tui.records.events import StepWaiting
+from bevel_tui.records.events import StepFinished
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.cli.conftest import bevel  # noqa: F401 - a fixture
 from tests.operations.deploy.laptop_cluster import MINIKUBE, put_nodes_on_one_host, serve_laptop
 
 pytestmark = pytest.mark.sandbox
@@ -79,14 +82,21 @@ async def test_a_missing_load_balancer_is_a_warning_with_alternatives(labels, tm
     assert answer.remedy.endswith(f"Or {USE_NODE_PORTS}. {OMIT_GATEWAY}")
 
 
-@pytest.mark.repeated
-async def test_the_gateway_can_be_dropped_after_waiting_for_its_address(tmp_path):
+async def test_a_ca_from_an_unfinished_deployment_cannot_change_its_hostname(tmp_path, bevel):  # noqa: F811
     preset = shipped.read("fabric-one-cluster").decode()
+    without_gateway = load.parse(preset.replace("type: haproxy", "type: none"))
+    other_domain = load.parse(preset.replace("domain: east", "domain: north"))
+    mismatch = ("failed", "TLS-NAMES")
     async with serve_laptop(tmp_path, "8Gi") as (_, options):
         async with aclosing(api.deploy(load.parse(preset), options)) as events:
             async for event in events:
-                if isinstance(event, StepWaiting) and "address" in event.step:
+                if isinstance(event, StepFinished) and event.step.endswith("/supplychain-ca"):
                     break
-        edited = load.parse(preset.replace("type: haproxy", "type: none"))
-        finished = [event async for event in api.deploy(edited, options)][-1]
-        assert finished.code is None, finished
+        assert mismatch not in await list_obstacles(load.parse(preset), options)
+        assert mismatch in await list_obstacles(other_domain, options)
+        finished = [event async for event in api.deploy(without_gateway, options)][-1]
+        assert finished.code == "not-admitted"
+        arguments = shlex.split(finished.remedy.partition(": bevel-tui ")[2])
+        done = await asyncio.to_thread(bevel, *arguments, "--yes", KUBECONFIG=options.kubeconfig)
+        assert done.returncode == 0, done.stdout + done.stderr
+        assert await list_obstacles(without_gateway, options) == {SMALL}

@@ -16,6 +16,7 @@ from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.operations.deploy.admission import preflight
+from bevel_tui.operations.deploy.admission.ca_hostnames import check_ca_hostnames
 from bevel_tui.operations.deploy.admission.cloud_provider import ApiServerOf, check_cloud_provider, read_api_server
 from bevel_tui.operations.deploy.admission.dry_run import DRY_RUN_NAMESPACE, DryRunsOf, try_releases
 from bevel_tui.operations.deploy.admission.gateway import check_shared_gateway
@@ -72,7 +73,7 @@ def _check_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> 
     ]
     if not proposal.network.probe.admission:
         rules = [preflight.check_duplicate_cluster, _check_volumes, _check_provider, _check_gateway]
-    rules.append(_check_domain)
+    rules += [_check_domain, check_ca_hostnames]
     names = [cluster.name for cluster in proposal.network.clusters if cluster.name in proposal.running.clusters]
     by_cluster = {name: [release for release in releases if release.step.cluster == name] for name in names}
     return collect_each(call, [partial(rule, proposal, name, by_cluster[name]) for rule in rules for name in names])

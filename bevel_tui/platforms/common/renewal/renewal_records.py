@@ -128,6 +128,17 @@ class Identities:
         return tuple(identity for identity in self.all if identity.role in roles)
 
 
+def read_dns_names(pem: bytes) -> tuple[str, ...]:
+    """Return the DNS names in a certificate's Subject Alternative Name extension."""
+    from cryptography import x509
+
+    try:
+        names = parse_certificate(pem).extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    except x509.ExtensionNotFound:
+        return ()
+    return tuple(names.get_values_for_type(x509.DNSName))
+
+
 def parse_certificate(pem: bytes) -> Certificate:
     """Parse a PEM certificate. Raises ValueError if it is invalid."""
     from cryptography import x509
@@ -371,6 +382,10 @@ class RenewalModule(Protocol):
 
     def authority(self, network: Network, organization: Organization) -> str:
         """Return the name of an organization's CA."""
+        ...
+
+    def name_ca_host(self, network: Network, organization: Organization) -> str:
+        """Return the hostname at which an organization's new nodes enrol."""
         ...
 
     def authority_workload(self, network: Network, organization: Organization) -> str:

@@ -15,6 +15,7 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
 
+from bevel_tui.locations import expand_home
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
@@ -135,7 +136,7 @@ def locate_source(chaincode: Chaincode, preset_folder: Path | None = None) -> Pa
     `source` is relative to the preset's folder if there is one, and to the working directory otherwise.
     """
     base = preset_folder or chaincode.preset_folder or Path()
-    return Path(os.path.normpath(base.absolute() / os.path.expanduser(chaincode.source or "")))  # noqa: PTH111 - it never raises
+    return Path(os.path.normpath(base.absolute() / expand_home(chaincode.source or "")))
 
 
 def read_source(chaincode: Chaincode) -> dict[str, bytes]:

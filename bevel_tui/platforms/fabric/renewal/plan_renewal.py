@@ -20,6 +20,7 @@ from bevel_tui.platforms.fabric.renewal.identities import CA_SECRET, identities
 from bevel_tui.platforms.fabric.renewal.renewal_channels import build_ledger_job, changeable_channels, read_ledger
 from bevel_tui.platforms.fabric.renewal.renewal_job import build_renewal_job, build_revocation_job, read_results
 from bevel_tui.platforms.fabric.renewal.users import list_users, locate_password, name_user, read_attributes
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.records.network import Network, Organization
 
 #: the `RenewalModule` functions that are re-exported from other modules
@@ -70,6 +71,11 @@ def is_administrator_in_ledger(organization: Organization) -> bool:
 def authority(network: Network, organization: Organization) -> str:
     """Return the release name of an organization's CA."""
     return next(release.name for release in releases(network, organization) if release.role == "ca")
+
+
+def name_ca_host(network: Network, organization: Organization) -> str:
+    """Return the hostname at which an organization's new nodes enrol."""
+    return FabricView(network).ca_address(organization).partition(":")[0]
 
 
 def authority_workload(network: Network, organization: Organization) -> str:
