@@ -212,4 +212,13 @@ def _summarize_step(step: Step, passwords: Mapping[str, str]) -> SnapshotStep | 
         produces,
         step.managed,
         tuple((one.name, one.revision, one.is_security) for one in corrections),
+        _list_reissues(step),
     )
+
+
+def _list_reissues(step: Step) -> tuple[str, ...]:
+    if isinstance(step, PasswordsStep) and not step.protects_keys:
+        return (object_key("Secret", step.namespace, step.name),)
+    if not isinstance(step, ReleaseStep):
+        return ()
+    return tuple(_make_key(item.ref) for item in step.produces if item.reissue and not item.reissue.needs_consent)

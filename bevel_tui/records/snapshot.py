@@ -252,6 +252,8 @@ class SnapshotStep:
     produces: tuple[str, ...] = ()
     managed: bool = True
     corrections: tuple[tuple[str, int, bool], ...] = ()
+    #: the step's Secrets that a deployment replaces without consent if they are lost
+    reissues: tuple[str, ...] = ()
 
 
 @with_config(_STRICT)

@@ -37,6 +37,20 @@ class Expected:
 
 
 @dataclass(frozen=True, slots=True)
+class Reissue:
+    """The conditions under which a release's Jobs can get a new key and certificate for a lost Secret from the CA."""
+
+    #: the CA's TLS Secret
+    authority: str
+    #: the Secrets that the Jobs would replace if they were missing
+    replaces: tuple[str, ...]
+    #: the data key with the CA's certificate, which is the same in the old and the new Secret
+    authority_key: str
+    #: whether the key signs on the ledger, so that contracts or other members may know its certificate
+    needs_consent: bool
+
+
+@dataclass(frozen=True, slots=True)
 class Produced:
     """An object that a release's pods or Jobs create.
 
@@ -52,6 +66,8 @@ class Produced:
     #: together with the object)
     awaited: tuple[str, ...] = ()
     within: float = 0.0
+    #: None if the ledger would not accept a new key
+    reissue: Reissue | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -99,7 +99,7 @@ def test_a_deleted_key_of_a_running_release_is_restored() -> None:
     (found,) = [
         finding
         for finding in findings(replace(seen, clusters=(replace(seen.clusters[0], objects=objects),)))
-        if finding.code == "JOB-NO-RESULT"
+        if finding.code == "JOB-RESULT-GONE"
     ]
     assert (found.kind, found.name) == ("StatefulSet", "node")
     assert "restore" in str(found.command)

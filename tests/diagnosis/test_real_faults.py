@@ -77,7 +77,7 @@ FIRST_CAUSES = {
     "besu-corefile-typo": "POD-CRASH cluster west",
     "besu-egress-denied": "CHANGED nodes carrier/member-carrier-1",
     "besu-proxy-protocol": "NET-ANSWER gateway west",
-    "fabric-deleted-secret": "JOB-NO-RESULT organization west",
+    "fabric-deleted-secret": "JOB-RESULT-GONE organization west",
     "fabric-forwarder-wrong-port": "TLS-SERVED gateway west",
     "fabric-kubelet-stopped": "NODE-NOTREADY nodes carrier/peer0",
 }

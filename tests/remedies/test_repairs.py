@@ -57,7 +57,7 @@ async def test_no_deployment_is_suggested_until_a_lost_key_is_restored(deployed)
     backups = await take_backup(user.network, kubeconfig=kubeconfig)
     (backup,) = [one for one in backups if one.organization == "carrier"]
     await user.run(
-        "k delete secret/peer0-tls ingress/peer0; k scale statefulset fabric-ca-server-carrier-ca --replicas=0"
+        "k delete secret/peer0-msp ingress/peer0; k scale statefulset fabric-ca-server-carrier-ca --replicas=0"
     )
     await user.look(65)
     by_code = {finding.code: finding for finding in user.diagnosis.findings}
@@ -70,7 +70,7 @@ async def test_no_deployment_is_suggested_until_a_lost_key_is_restored(deployed)
         await asyncio.sleep(5)
         for snapshot in (user.snapshot, dashboard.now()):
             findings = api.diagnose(snapshot).findings
-            assert {"HELM-GONE", "JOB-NO-RESULT", "LEDGER-BLOCKED"} <= {finding.code for finding in findings}
+            assert {"HELM-GONE", "JOB-RESULT-GONE", "LEDGER-BLOCKED"} <= {finding.code for finding in findings}
             for finding in findings:
                 assert find_network_to_deploy(finding.command) is None
                 fixes = {repair.kind for repair in list_repairs(snapshot, finding) if is_fix(repair, finding)}

@@ -42,6 +42,7 @@ from bevel_tui.records.text.enumerations import join_names
 
 #: how long an operation can be pending before it counts as interrupted (ten minutes, as in the engine's repair table)
 _INTERRUPTED_AFTER_SECONDS = 600.0
+_REGENERATE = "Deploy again to generate new credentials. To keep the old ones, restore the organization's backup first."
 _CONFLICT = LazyRegex(r"Apply failed with \d+ conflict")
 #: Helm: pkg/kube/statuswait.go, pkg/kube/wait.go "job X failed: DeadlineExceeded"
 _AWAITED_OBJECT = LazyRegex(
@@ -306,10 +307,17 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
         release = find_deployed(cluster, step)
         if release:
             yield _report_incomplete_release(network.name, release, *deleted)
-        elif step.kind == "secret" and _has_deployed_release(cluster, step.namespace):
+        elif (step.kind == "secret" or (step.reissues and not step.release)) and _has_deployed_release(
+            cluster, step.namespace
+        ):
             for item in deleted:
                 cause = f"{item.kind} {item.name} is missing, although releases in its namespace are installed."
-                yield item.report("HELM-GONE", cause, _RECREATE, command=bevel_tui_command(network.name))
+                yield item.report(
+                    "HELM-GONE",
+                    cause,
+                    _REGENERATE if step.reissues else _RECREATE,
+                    command=bevel_tui_command(network.name),
+                )
 
 
 def _has_deployed_release(cluster: ClusterSnapshot, namespace: str | None) -> bool:
@@ -346,8 +354,8 @@ _RESULT_GRACE_SECONDS = 60.0
 def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
     """Report JOB-NO-RESULT if a release's Jobs have completed without leaving the objects they should create.
 
-    If the organization has keys, a StatefulSet also counts as a creator of such objects, because the Fabric CA creates
-    its own certificate.
+    If the organization has keys, the objects must have been deleted, which is JOB-RESULT-GONE. A StatefulSet then also
+    counts as a creator, because the Fabric CA creates its own certificate, and finished Jobs may have been deleted.
     """
     reported: set[tuple[str, ClusterItem]] = set()  # several releases may create the same object
     for network, cluster, step in list_observed_steps(snapshot):
@@ -361,8 +369,10 @@ def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
         for result in missing:
             if (network.name, result) not in reported and (creator.kind == "Job" or result.kind == "Secret"):
                 reported.add((network.name, result))
-                can_deploy = not list_deploy_refusals(snapshot, network.name)
-                yield _report_missing_result(step, creator, result, has_keys=has_keys, can_deploy=can_deploy)
+                if has_keys:
+                    yield _report_deleted_result(snapshot, network.name, step, creator, result)
+                else:
+                    yield _report_missing_result(step, creator, result)
                 break
 
 
@@ -373,31 +383,47 @@ def _find_creator(cluster: ClusterSnapshot, step: SnapshotStep, *, has_keys: boo
         is_settled = all(age(cluster, job.condition("Complete").changed_at) >= _RESULT_GRACE_SECONDS for job in jobs)
         return locate(cluster, "Job", jobs[-1]) if is_settled else None
     for stateful_set in reversed(list_rendered(cluster, step, "StatefulSet") if step.managed and has_keys else []):
-        if stateful_set.ready_replicas and age(cluster, stateful_set.created_at) >= 3 * _RESULT_GRACE_SECONDS:
+        has_created = stateful_set.ready_replicas or step.reissues  # a node cannot start without its certificate
+        if has_created and age(cluster, stateful_set.created_at) >= 3 * _RESULT_GRACE_SECONDS:
             return locate(cluster, "StatefulSet", stateful_set)
     return None
 
 
-def _report_missing_result(
-    step: SnapshotStep, creator: ClusterItem, result: ClusterItem, *, has_keys: bool, can_deploy: bool
-) -> Finding:
-    """Create the JOB-NO-RESULT finding for a missing object.
-
-    If the organization has keys, the object must have been deleted. The remedy is then to restore it, because running
-    its creator again could generate a different key.
-    """
+def _report_missing_result(step: SnapshotStep, creator: ClusterItem, result: ClusterItem) -> Finding:
     title = f"{result.kind} {result.name}"
-    cause = (
-        f"Job {creator.name} is complete, but {title}, which release {step.release} should have created, is missing."
+    return creator.report(
+        "JOB-NO-RESULT",
+        f"Job {creator.name} is complete, but {title}, which release {step.release} should have created, is missing.",
+        "Read the Job's log, then run the Job again.",
+        command=kubectl(creator.namespace, f"logs job/{creator.name} --all-containers"),
+        evidence=(f"{title} is missing",),
     )
-    remedy = "Read the Job's log, then run the Job again."
-    command = kubectl(creator.namespace, f"logs job/{creator.name} --all-containers")
-    if has_keys:
-        cause = f"{title} in organization {step.organization} was deleted. {creator.kind} {creator.name} created it for release {step.release}."
-        remedy = "Restore the organization's backup, which recreates only what is missing. "
-        if can_deploy:
-            remedy += "Without a backup, deploy while a running pod still mounts the object. "
-        warning = "Do not run the Job again" if creator.kind == "Job" else "Do not restart its pods"
-        remedy += f"{warning}, because doing so may generate a new key."
+
+
+def _report_deleted_result(
+    snapshot: Snapshot, network: str, step: SnapshotStep, creator: ClusterItem, result: ClusterItem
+) -> Finding:
+    """Create the JOB-RESULT-GONE finding, with the remedies that `deploy` would apply or suggest."""
+    title = f"{result.kind} {result.name}"
+    refusals = list_deploy_refusals(snapshot, network)
+    own_refusals = [each for each in refusals if each.facts.get("organization") == step.organization]
+    action = "run the Job again" if creator.kind == "Job" else "restart its pods"
+    warning = f"Do not {action}, because doing so may generate a new key."
+    command = bevel_tui_command(network)
+    if own_refusals:
+        remedy = f"{own_refusals[0].remedy} {warning}"
         command = RESTORE_COMMAND
-    return creator.report("JOB-NO-RESULT", cause, remedy, command=command, evidence=(f"{title} is missing",))
+    elif result.key in step.reissues:
+        remedy = (
+            "Deploy again. The organization's CA issues a new certificate, and all other keys and all data are kept."
+        )
+    elif result.kind == "ConfigMap":
+        remedy = "Deploy again to recreate it from a copy. Do not restart any pods first, because they may have the only copy."
+    else:
+        remedy = (
+            "Restore the organization's backup, which recreates only what is missing. "
+            f"Without a backup, deploy while a running pod still mounts the object. {warning}"
+        )
+        command = RESTORE_COMMAND
+    cause = f"{title} in organization {step.organization} was deleted. It belongs to release {step.release}."
+    return creator.report("JOB-RESULT-GONE", cause, remedy, command=command, evidence=(f"{title} is missing",))

@@ -13,7 +13,9 @@ from bevel_tui.diagnosis.finding import bevel_tui_command
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.diagnosis.refused_deployments import explain_refusal, list_deploy_refusals
+from bevel_tui.diagnosis.relations.network_presence import find_deployed, list_observed_steps
 from bevel_tui.diagnosis.relations.node_losses import evaluate_restart
+from bevel_tui.diagnosis.rules.dependencies import list_missing
 from bevel_tui.diagnosis.rules.manual_changes import find_consuming_pods
 from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.operations.watch.release_and_vault_details import list_revisions
@@ -280,6 +282,10 @@ def _describe_deployment(snapshot: Snapshot, network: str) -> str:
     )
     if any(facts.name == network and evaluate_health(snapshot, facts).has_grown_rounds for facts in snapshot.networks):
         text += " All validators are restarted together, because their round timeouts have grown."
+    for facts, cluster, step in list_observed_steps(snapshot):
+        if facts.name == network and find_deployed(cluster, step):
+            for secret in list_missing(cluster, step.reissues):
+                text += f" The CA of {step.organization} issues a new key and certificate for Secret {secret.name}."
     return text
 
 

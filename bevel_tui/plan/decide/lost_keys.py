@@ -15,7 +15,9 @@ from bevel_tui.network.change_rules import is_in_genesis
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.plan.decide import single_losses
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.reissued_certificates import describe_reissue
 from bevel_tui.plan.observed import cluster_identities, fingerprints, stored_records
 from bevel_tui.plan.observed.mounted_objects import find_mounted, read_secret_data
 from bevel_tui.plan.observed.observed_state import (
@@ -47,7 +49,7 @@ from bevel_tui.records.kubernetes.readiness import evaluate_readiness, is_being_
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.records.text.shell import kubectl, quoted
 
 #: roles whose nodes are not identified by their keys to other nodes
 _REPLACEABLE = frozenset({"member", "peer"})
@@ -228,7 +230,63 @@ def _examine_organization(
         return [_describe_loss(proposal, recorded_state, organization, "the genesis is", "is missing the genesis")]
     if proposal.network.vault is not None or organization.state != "new":
         return []  # keys that bevel-tui did not create in Secrets may have different names
-    return _list_lost_secrets(proposal, recorded_state, organization, steps)
+    return [
+        *_list_replaced_authority(proposal, recorded_state, organization, steps),
+        *_list_lost_secrets(proposal, recorded_state, organization, steps),
+        *_list_lost_genesis_files(proposal, recorded_state, organization, steps),
+    ]
+
+
+def _list_replaced_authority(
+    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
+) -> list[Effect]:
+    """Return a loss if the organization's CA has created a new key since the last deployment."""
+    secret = single_losses.find_foreign_authority(proposal, organization, steps)
+    if secret is None:
+        return []
+    lost = _describe_missing(proposal, recorded_state, organization, f"the key in Secret {secret}")
+    if _may_recreate_keys(lost, proposal.command.allowed):
+        return [lost]
+    if not single_losses.has_key_changed(proposal, organization, secret):
+        return []
+    cluster = proposal.running.clusters[organization.cluster]
+    command = kubectl(cluster.context, lost.namespace, kubeconfig=cluster.kubeconfig)
+    lost = replace(lost, words={**lost.words, "secret": secret, "kubectl": command})
+    return [_offer_to_continue(lost, "authority-replaced", secret)]
+
+
+def _list_lost_genesis_files(
+    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
+) -> list[Effect]:
+    """Return a loss for each ConfigMap of a finished genesis release that a deployment cannot bring back."""
+    running = proposal.running
+    if not recorded_state.is_complete:
+        return []
+    # a channel that was added later has another release of the same chart
+    charts = {each.chart for each in releases(proposal.network, organization) if each.role == "genesis"}
+    losses = []
+    for step in select_releases(steps, organization.name):
+        if step.chart not in charts or not _is_deployed(running.revisions(step)):
+            continue
+        for name in single_losses.list_lost_config_maps(proposal, step, steps):
+            if has_unfinished_jobs(running, step):
+                break
+            lost = _describe_missing(proposal, recorded_state, organization, f"ConfigMap {name}")
+            if _may_recreate_keys(lost, proposal.command.allowed):
+                return [lost]
+            losses.append(_offer_to_continue(lost, "genesis-file-lost", name))
+    return losses
+
+
+def _offer_to_continue(lost: Effect, code: str, name: str) -> Effect:
+    """Return a loss that the user can accept by naming the object. Accepting it deletes nothing."""
+    return replace(lost, action="replace-key", code=code, name=name, consents=frozenset({name}))
+
+
+def _describe_missing(
+    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, title: str
+) -> Effect:
+    return _describe_loss(proposal, recorded_state, organization, f"{title} is", f"is missing {title}")
 
 
 def _describe_total_loss(proposal: Proposal, recorded_state: PermanentFacts, organization: Organization) -> Effect:
@@ -291,20 +349,73 @@ def _list_lost_secrets(
     """Return a loss for each missing key of an organization, or a single loss if all its keys would be recreated."""
     namespace = proposal.namespace_of(organization)
     losses = []
-    for key in _find_missing_keys(proposal, organization, steps):
+    missing_keys = _find_missing_keys(proposal, organization, steps)
+    reissuable = _select_reissuable(missing_keys, proposal.command.allowed)
+    if reissuable and single_losses.find_foreign_authority(proposal, organization, steps):
+        reissuable = []
+    broken_releases = set()
+    for key in sorted(missing_keys, key=lambda key: key.secret.reissue is not None):
+        if key.release in broken_releases:
+            continue
         if key.is_installed and find_mounted(namespace.cluster, namespace.pods, key.secret) is not None:
             continue  # the deployment restores it from the pod
-        secret = key.secret.ref.name
-        lost = _describe_loss(
-            proposal, recorded_state, organization, f"Secret {secret} is", f"is missing Secret {secret}"
-        )
+        lost = _describe_missing(proposal, recorded_state, organization, f"Secret {key.secret.ref.name}")
         if not key.is_installed and _is_listed(recorded_state, organization.name):
             return [lost]  # the ledger would not accept new keys
+        if key in reissuable and not _may_recreate_keys(lost, proposal.command.allowed):
+            losses.append(_add_release_consent(proposal, organization, key, describe_reissue(lost, key.secret)))
+            continue
+        broken_releases.add(key.release)
         scope = key.release if _is_replaceable(proposal, recorded_state, organization, key) else lost.name
         if scope == lost.name and _may_recreate_keys(lost, proposal.command.allowed):
             return [lost]  # everything that depends on the key is recreated
-        losses.append(_describe_replacement(recorded_state, organization, lost, key, scope))
+        loss = _describe_replacement(recorded_state, organization, lost, key, scope)
+        loss = _add_release_consent(proposal, organization, key, loss)
+        losses.append(_offer_smaller_ways(proposal, recorded_state, organization, loss, missing_keys))
     return losses
+
+
+def _add_release_consent(proposal: Proposal, organization: Organization, key: _MissingKey, loss: Effect) -> Effect:
+    """Let the release's name allow the loss if the run removes that release or installs it again."""
+    if key.is_installed and any(each.name == key.release for each in releases(proposal.network, organization)):
+        return loss
+    return replace(loss, consents=loss.consents | {key.release})
+
+
+def _offer_smaller_ways(
+    proposal: Proposal,
+    recorded_state: PermanentFacts,
+    organization: Organization,
+    loss: Effect,
+    missing_keys: Sequence[_MissingKey],
+) -> Effect:
+    """Return the loss of a key, with the ways to replace its node or organization instead of the ledger."""
+    if loss.name == loss.words["release"]:
+        return loss
+    planned = releases(proposal.network, organization)
+    broken_releases = {key.release for key in missing_keys}
+    first_node = next((each.name for each in planned if each.role in {"orderer", "peer"}), None)
+    if Fact.DISPENSABLE in loss.facts and first_node not in broken_releases:
+        # its first node has the administrator's keys, so the organization can sign its own removal
+        signer = (organization, recorded_state.applied.cluster(organization.cluster))
+        is_removable = _can_be_removed(replace(recorded_state, leaving=(signer,)), organization.name)
+        loss = loss.with_facts({Fact.REMOVABLE: is_removable})
+    return single_losses.offer_voter_replacement(recorded_state, loss) if len(broken_releases) == 1 else loss
+
+
+def _select_reissuable(keys: Sequence[_MissingKey], allowed: Collection[str]) -> list[_MissingKey]:
+    """Return the missing keys that the CA can replace without also replacing one that has to stay missing.
+
+    Naming a Secret in ``--allow-destructive`` means that the run continues without it.
+    """
+    staying_lost = {key.secret.ref.name for key in keys if key.secret.reissue is None}
+    staying_lost |= {key.secret.ref.name for key in keys}.intersection(allowed)
+    reissuable = []
+    for key in keys:
+        reissue = key.secret.reissue
+        if reissue is not None and staying_lost.isdisjoint((reissue.authority, *reissue.replaces)):
+            reissuable.append(key)
+    return reissuable
 
 
 def _may_recreate_keys(lost: Effect, allowed: Collection[str]) -> bool:
@@ -425,7 +536,7 @@ class _MissingKey(NamedTuple):
 
 
 def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Sequence[Step]) -> list[_MissingKey]:
-    """Return the first missing Secret of each node that had keys, skipping Secrets that can be derived from others.
+    """Return the missing Secrets of each node that had keys, skipping Secrets that can be derived from others.
 
     A deployment cannot bring such a Secret back. If the node's release is installed, its Jobs have completed and will
     not run again. If it is not installed, they would generate a different key.
@@ -455,9 +566,10 @@ def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Se
         is_installed = _is_deployed(revisions)
         if not is_installed:
             secrets = _select_expected_secrets(secrets, revisions, known_secrets)
-        missing = next((secret for secret in secrets if is_missing(secret.ref.name)), None)
-        if missing is not None and not (is_installed and has_unfinished_jobs(running, step)):
-            missing_keys[missing.ref.name] = _MissingKey(missing, step.release, is_installed)
+        missing = [secret for secret in secrets if is_missing(secret.ref.name)]
+        if missing and not (is_installed and has_unfinished_jobs(running, step)):
+            for secret in missing:
+                missing_keys.setdefault(secret.ref.name, _MissingKey(secret, step.release, is_installed))
     return list(missing_keys.values())
 
 

@@ -51,7 +51,8 @@ def _find_paths(pod: Pod, container: ContainerSpec, product: Produced) -> Iterat
     sources = {volume["name"]: volume.part(field) for volume in pod.pod_spec.volumes}
     for mount in container.mounts:
         source = sources.get(mount["name"], JsonView())
-        if source.text(name_field) != product.ref.name:
+        # the kubelet empties an optional volume when its object is deleted
+        if source.text(name_field) != product.ref.name or source.flag("optional"):
             continue
         for item in source.value("items") or [{"key": key, "path": key} for key in product.keys]:
             if not mount.flag("subPath"):

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.fabric.images import choose_ca_image, choose_tools_image
@@ -67,6 +67,18 @@ def _locate_service_names(network: Network, organization: Organization) -> str:
     return "the chaincode packages" if any(organization.name in each.organizations for each in served) else ""
 
 
+def _find_orderer_ca_source(config_map: str) -> str | None:
+    from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS
+
+    return "admin-tls" if config_map == ORDERER_TLS else None
+
+
+def _derive_orderer_ca(secret: Mapping[str, bytes]) -> dict[str, str]:
+    if not secret.get("cacrt"):
+        raise ValueError("the Secret has no CA certificate")
+    return {"cacert": secret["cacrt"].decode()}
+
+
 PLATFORM = Platform(
     name="fabric",
     title="Hyperledger Fabric",
@@ -100,6 +112,7 @@ PLATFORM = Platform(
     subjects=True,
     profiles_as_yaml=True,
     members_in_genesis=True,
+    derived_config_maps=DerivedConfigMaps(_find_orderer_ca_source, _derive_orderer_ca),
     genesis_objects=_list_genesis_objects,
     fixed_size_charts=("fabric-external-chaincode",),
     requests={
@@ -137,6 +150,7 @@ PLATFORM = Platform(
         "certificates": "bevel_tui.platforms.fabric.renewal.certificates",
         "checks": "bevel_tui.platforms.fabric.health.checks",
         "ledger_reader": "bevel_tui.platforms.fabric.ledger.ledger_reader",
+        "stored_chains": "bevel_tui.platforms.fabric.stored_chains",
         "bevel_yaml": "bevel_tui.platforms.fabric.network_yaml.bevel_yaml",
     },
     change_charts=("bevel_tui.platforms.fabric.channel_update_chart",),

@@ -28,8 +28,8 @@ _CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-
 class OrganizationIdentity:
     """The objects that identify an organization and its ledger.
 
-    `private` maps each Secret to the data keys that hold private values. `passwords` lists the Secrets that are not
-    part of the identity.
+    `private` maps each Secret to the data keys that identify it: its private values or, if it may have been reissued
+    since the backup, its CA's certificate. `passwords` lists the Secrets that are not part of the identity.
     """
 
     genesis: Collection[str] = ()
@@ -47,7 +47,11 @@ def identity_of(network: Network, organization: str) -> OrganizationIdentity:
     """Return the names of the objects that identify an organization."""
     record = platform(network.platform.type)
     steps = plan_steps(network, organization)
-    private = {item.ref.name: item.private for item in list_produced_objects(steps) if item.private}
+    private = {
+        item.ref.name: (item.reissue.authority_key,) if item.reissue else item.private
+        for item in list_produced_objects(steps)
+        if item.private
+    }
     return OrganizationIdentity(
         (f"{record.name}-genesis", *record.genesis_objects(network)), private, list_password_secrets(steps)
     )

@@ -1,4 +1,4 @@
-"""Recreate deleted Secrets and ConfigMaps from the running pods that mount them.
+"""Recreate deleted Secrets and ConfigMaps from running pods, from other objects, or with the organization's CA.
 
 When such an object is deleted, the kubelet leaves its files in running pods, so a copy survives until the pod exits
 [kubernetes: pkg/volume/secret/secret.go, pkg/volume/configmap/configmap.go].
@@ -12,11 +12,19 @@ from collections.abc import Mapping
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.exec_streams import CommandFailed
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.plan.decide.steps.lost_objects import find_deleted, find_derived_objects
+from bevel_tui.plan.decide.reissued_certificates import list_reissued
+from bevel_tui.plan.decide.steps.lost_objects import (
+    DerivedObject,
+    find_copied_objects,
+    find_deleted,
+    find_derived_objects,
+)
 from bevel_tui.plan.observed.mounted_objects import MountedObject
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
@@ -25,16 +33,36 @@ from bevel_tui.records.text.shell import kubectl
 async def create_deleted(ctx: RunContext, step: ReleaseStep) -> None:
     """Recreate deleted Secrets and ConfigMaps. Raises ApiError or BevelError.
 
-    Their data is either read from a running pod that mounts them, or derived from keys that still exist.
+    Their data is derived from keys that still exist, read from a running pod that mounts them, copied from another
+    organization, or issued by the CA.
     """
-    is_installed = ctx.decisions[step.id].action == "none"
-    if is_installed:
+    decision = ctx.decisions[step.id]
+    # An upgrade needs them too, because it may run a Job that would generate different ones.
+    if decision.action == "none" or (decision.repair is not None and decision.repair.verb == "upgrade"):
         for copy in await ctx.evaluate(lambda now: find_deleted(now.running, step)):
             files = await _read_files(ctx.access(step), copy)
             await _create_object(ctx, step, copy.ref, files, f"pod {copy.pod}")
+        for copied in await ctx.evaluate(lambda now: find_copied_objects(now, step)):
+            await _create_derived(ctx, step, copied)
     for derived in await ctx.evaluate(lambda now: find_derived_objects(now.running, ctx.network.platform.type, step)):
-        files = {key: text.encode() for key, text in derived.data.items()}
-        await _create_object(ctx, step, derived.ref, files, derived.source)
+        await _create_derived(ctx, step, derived)
+    await _request_certificates(ctx, step)
+
+
+async def _create_derived(ctx: RunContext, step: ReleaseStep, derived: DerivedObject) -> None:
+    files = {key: text.encode() for key, text in derived.data.items()}
+    await _create_object(ctx, step, derived.ref, files, derived.source)
+
+
+async def _request_certificates(ctx: RunContext, step: ReleaseStep) -> None:
+    """Rerun the release's Jobs if Secrets have to be reissued. Helm recreates any Job that is missing."""
+    reissued = list_reissued(ctx.proposal, step)
+    if not reissued:
+        return
+    for secret in reissued:
+        ctx.notify(step, f"Secret {secret.namespace}/{secret.name} was deleted. Requesting a new certificate.")
+    for job in list_rendered(step, "Job", with_hooks=False):
+        await recreate_job(ctx.access(step).client, job, "ready")
 
 
 async def _create_object(

@@ -15,6 +15,7 @@ from bevel_tui.plan.decide.effects.object_effects import find_lost_change, list_
 from bevel_tui.plan.decide.effects.removed_objects import list_removed_changes
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.reissued_certificates import announce_reissues
 from bevel_tui.plan.decide.steps.manual_changes import list_changes
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.node_roles import plan_stop_lanes
@@ -36,6 +37,8 @@ def add_step_effects(proposal: Proposal) -> Proposal:
     manual_changes = _find_manual_changes(proposal)
     changes = collect_each(lambda rule: rule(proposal), (list_applied_changes, list_removed_changes))
     effects = list_step_effects(proposal, changes)
+    for step in select_releases(proposal.plan.steps):
+        effects += announce_reissues(proposal, step)
     notices = _describe_retained_changes(manual_changes, changes)
     return replace(proposal, effects=(*proposal.effects, *effects)).add_notices(notices).evaluate(effects)
 

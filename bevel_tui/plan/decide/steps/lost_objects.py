@@ -11,6 +11,8 @@ from dataclasses import dataclass
 
 from bevel_tui.plan.decide.decision import Decision, LostResults, pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.reissued_certificates import list_reissued
+from bevel_tui.plan.observed.handoff_copies import find_handoff_copy
 from bevel_tui.plan.observed.mounted_objects import MountedObject, find_mounted, list_necessary_keys, read_secret_data
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, select_each
 from bevel_tui.plan.observed.volume_marks import is_claim_of
@@ -22,7 +24,7 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 @dataclass(frozen=True, slots=True)
 class DerivedObject:
-    """A deleted object that can be derived from other Secrets. `source` describes those Secrets for the user."""
+    """A deleted object that can be derived from other objects. `source` describes those objects for the user."""
 
     ref: ObjectRef
     data: Mapping[str, str]
@@ -52,6 +54,17 @@ def find_derived_objects(running: ObservedState, platform_name: str, step: Relea
 
     candidates = (derive(product.ref) for product in step.produces)
     return [derived for derived in candidates if derived]
+
+
+def find_copied_objects(proposal: Proposal, step: ReleaseStep) -> list[DerivedObject]:
+    """Return those of a release's deleted ConfigMaps of which another organization has a copy."""
+    copied = []
+    for product in step.produces:
+        if product.ref.kind == "ConfigMap" and proposal.running.find(step.cluster, product.ref) is None:
+            copy = find_handoff_copy(proposal.running, proposal.plan.steps, step.cluster, product)
+            if copy is not None:
+                copied.append(DerivedObject(product.ref, copy.data, f"its copy in namespace {copy.namespace}"))
+    return copied
 
 
 def find_deleted(running: ObservedState, step: ReleaseStep) -> tuple[MountedObject, ...]:
@@ -114,8 +127,12 @@ def list_repairs(proposal: Proposal) -> dict[str, str]:
 
 
 def _describe_deleted(proposal: Proposal, step: ReleaseStep) -> str:
+    for ref in list_reissued(proposal, step):
+        return f"Secret {ref.name} was deleted, so the organization's CA issues a new certificate"
     for derived in find_derived_objects(proposal.running, proposal.network.platform.type, step):
         return f"{derived.ref.kind} {derived.ref.name} was deleted, but can be derived from {derived.source}"
     for copy in find_deleted(proposal.running, step):
         return f"{copy.ref.kind} {copy.ref.name} was deleted, but pod {copy.pod} still has its files"
+    for copied in find_copied_objects(proposal, step):
+        return f"ConfigMap {copied.ref.name} was deleted, but can be recreated from {copied.source}"
     return ""

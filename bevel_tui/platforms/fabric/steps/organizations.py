@@ -23,7 +23,7 @@ from bevel_tui.platforms.fabric.settings import FabricUser
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
 from bevel_tui.platforms.fabric.steps.subjects import ca_subject, component_subject
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, SecretValue, Step
+from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, Reissue, ReleaseStep, SecretValue, Step
 
 #: By default, the charts poll for a node's certificates ten or twenty times, 15 s apart, and the first attempt is
 #: always too early.
@@ -284,22 +284,36 @@ class Organizations(FabricView):
         Only the `first` Job in a namespace creates the objects for the administrator.
         """
         namespace = self.namespace(organization)
-
-        def secret(name: str, keys: tuple[str, ...], private: tuple[str, ...]) -> Produced:
-            return Produced(ObjectRef("v1", "Secret", name, namespace), keys, private, keep=True)
-
-        products = [
-            secret(f"{release.name}-tls", ("cacrt", "servercrt", "serverkey"), ("serverkey",)),
-            secret(f"{release.name}-msp", MSP_KEYS, ("keystore",)),
-        ]
+        secret_keys = {f"{release.name}-tls": ("cacrt", "servercrt", "serverkey"), f"{release.name}-msp": MSP_KEYS}
         user_names = [user.name for user in users]
         for name in ["admin", *user_names] if first else user_names:
-            products.append(secret(f"{name}-tls", ("cacrt", "clientcrt", "clientkey"), ("clientkey",)))
-            products.append(secret(f"{name}-msp", MSP_KEYS, ("keystore",)))
+            secret_keys[f"{name}-tls"] = ("cacrt", "clientcrt", "clientkey")
+            secret_keys[f"{name}-msp"] = MSP_KEYS
+        replaced = ("admin-msp", *secret_keys)
+        products = []
+        for name, keys in secret_keys.items():
+            is_msp = keys == MSP_KEYS
+            reissue = None
+            if self.can_reissue(organization, release, name):
+                reissue = Reissue(CA_CERTS, replaced, "cacerts" if is_msp else "cacrt", needs_consent=is_msp)
+            ref = ObjectRef("v1", "Secret", name, namespace)
+            products.append(Produced(ref, keys, ("keystore",) if is_msp else keys[-1:], keep=True, reissue=reissue))
         if first and release.role == "orderer":
             ref = ObjectRef("v1", "ConfigMap", ORDERER_TLS, namespace)
             products.append(Produced(ref, ("cacert",), keep=True))
         return tuple(products)
+
+    def can_reissue(self, organization: Organization, release: NamedRelease, name: str) -> bool:
+        """Return whether rerunning the enrolment Job replaces a lost Secret with one that the channels accept.
+
+        The Job only stores Secrets that are missing, and skips those that Vault has.
+        [fabric-catools/templates/job.yaml, fabric-catools/templates/configmap.yaml]
+        """
+        if self.network.vault is not None or organization.state != "new":
+            return False
+        if name == "admin-msp":  # only organizations with peers have NodeOUs; the others list their administrator
+            return fabric_roles(organization).peers > 0
+        return release.role != "orderer" or name != f"{release.name}-tls"  # channels list consenters by TLS key
 
     def orderer_ca(self, organization: Organization, peer: NamedRelease) -> HandoffStep | None:
         """Return the handoff of the orderers' CA certificate to a peer, or None if its organization has orderers."""
