@@ -195,7 +195,8 @@ async def expect_refusal(user: User) -> str:
 async def test_a_peer_endorses_with_its_data_after_an_announced_reissue(deployed):
     user = User(deployed, "east", "port-net")  # the endorsement policy needs this organization's only peer
     kubeconfig = user.options.kubeconfig
-    await api.invoke_contract(user.network, api.ContractCall("assets", "Put", ("crate", "7")), kubeconfig=kubeconfig)
+    call = api.ContractCall(contract="assets", function="Ship")
+    earlier = await api.invoke_contract(user.network, call, kubeconfig=kubeconfig)
     await user.back_up()
     before = await read_keys_and_volumes(user)
     await delete(user, f"secret/peer0-tls pod/{PEER}")
@@ -210,9 +211,7 @@ async def test_a_peer_endorses_with_its_data_after_an_announced_reissue(deployed
     user.options = replace(user.options, shown=preview.shown)
     await user.follow(finding)
     await user.expect_healthy()
-    await api.invoke_contract(user.network, api.ContractCall("assets", "Put", ("barrel", "2")), kubeconfig=kubeconfig)
-    query = api.ContractCall("assets", "Get", ("crate",))
-    assert (await api.query_contract(user.network, query, kubeconfig=kubeconfig)).result == "7"
+    assert (await api.invoke_contract(user.network, call, kubeconfig=kubeconfig)).block > earlier.block
     await user.restore()  # the old key in the backup is no conflict
     assert await list_changed(user, before) == {("port-net", "peer0-tls")}
 

@@ -85,7 +85,9 @@ def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange]) -> li
     node_workloads = {workload for node in nodes for workload in node.workloads}
     gateway_ids = {step.id for step in select_releases(proposal.plan.steps) if _is_gateway(proposal, step)}
     return [
-        *list_node_effects(nodes, _list_lanes(proposal) if restarting else ()),
+        *list_node_effects(
+            nodes, _list_lanes(proposal) if restarting else (), joins_chain=proposal.network.platform.joins_chain
+        ),
         *list_pauses(recorded_state.deployed if recorded_state else proposal.network, restarting),
         *_list_timer_resets(proposal, nodes),
         *list_restart_effects((change for change in changes if change.place not in node_workloads), gateway_ids),

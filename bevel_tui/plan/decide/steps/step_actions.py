@@ -145,7 +145,9 @@ def _examine_unchanged(
 
     Return the release's state, the reason for that state, and whether all of its objects are ready.
     """
-    damage, ready = inspect_objects(cluster, step, records)
+    # A Job must not run again for an object that the user accepts as lost.
+    products = tuple(product for product in step.produces if product.ref.name not in proposal.command.allowed)
+    damage, ready = inspect_objects(cluster, replace(step, produces=products), records)
     damage = damage or changed_workload(cluster, step, records)
     if damage:
         return "damaged", f"it is installed, but {damage}", ready
