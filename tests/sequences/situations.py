@@ -49,7 +49,7 @@ SITUATIONS = {
         "besu",
         2,
         ("found",),
-        (*(f"drill,{case}" for case in _ON_OUTSIDER), "move,deploy-outsider-preset,clean-up-outsider"),
+        (*(f"drill,{case}" for case in _ON_OUTSIDER), "move,deploy-outsider-preset,back-up-outsider,clean-up-outsider"),
         (
             *(f"move,{case}" for case in (*_ON_OUTSIDER, *_ON_LIVE)),
             "drill,clean-up-live",
@@ -376,6 +376,19 @@ async def deploy_outsider_preset(operator: Operator, _: Random) -> bool:
     result = await operator.confirm(f"bevel-tui deploy --preset {_write_outsider_preset(operator)} {TIMEOUT_OPTION}")
     if result.code != 2 and list_node_sets(operator):
         raise ViolationError("no two nodes run with the same keys", str(result))
+    return True
+
+
+@operation(0)
+async def back_up_outsider(operator: Operator, _: Random) -> bool:
+    """Scheduled commands fail with an outdated preset, but a backup can name the retired cluster."""
+    rule = "a retired cluster is only used on purpose"
+    backup = f"backup --to {operator.public_key} --folder nightly"
+    for command in (backup, "certificates"):
+        result = await operator.run(f"bevel-tui {command} --preset {_write_outsider_preset(operator)}")
+        if result.code != 2 or "[destructive-change]" not in result.output:
+            raise ViolationError(rule, str(result))
+    await _require_success(operator, rule, f"bevel-tui {backup} trade --context {_get_outsider(operator)}")
     return True
 
 

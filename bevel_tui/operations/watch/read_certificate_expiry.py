@@ -18,6 +18,7 @@ async def read_expiry(wanted: WatchScope) -> Expiry:
     """
     async with Watching(wanted) as watching:
         await watching.settled(_CONNECT_TIMEOUT)
+        watching.refuse_conflicts()
         await gather_or_stop(*(feed.wait_for_details(_READ_TIMEOUT) for feed in watching.feeds.values()))
         snapshot = watching.now()
         if any("Secret" in cluster.unreadable for cluster in snapshot.clusters):
