@@ -101,6 +101,7 @@ async def test_validators_wait_until_the_others_reach_them(deployed: Deployed) -
     assert "--allow-destructive" not in str(events[-1].remedy)
     async with await KubeClient.connect(command[1], scene.kubeconfig) as client:
         await client.delete(ObjectRef("v1", "Pod", command[3], command[2]))
+    await scene.world.clock.sleep(60)
     assert ended(await scene.deploy())[0] == 0
     assert {block for _, block in blocks(scene, "east", "west").values()} == {first}
 
@@ -127,11 +128,11 @@ async def test_a_single_validator_without_its_volume_is_refused(deployed: Deploy
     events = await scene.deploy()
     code, reasons = ended(events)
     assert (code, events[-1].code) == (2, "destructive-change")
-    assert "Validator validator-1 has no volume" in reasons
+    assert "alpha/validator-1 would start the ledger from block 0" in reasons
     assert scene.writes("east") == before
     snapshot = await api.snapshot([scene.network], kubeconfig=scene.kubeconfig)
     (refusal,) = (result for result in snapshot.checks if result.id == "ledger-organizations")
-    assert refusal.evidence[0].startswith("Validator validator-1 has no volume"), "`status` and `diagnose` say the same"
+    assert refusal.evidence[0] in reasons, "`status` and `diagnose` say the same"
     assert ended(await scene.deploy(allow_destructive=("genesis",)))[0] == 0
 
 
@@ -153,13 +154,12 @@ async def test_one_replaced_validator_waits_for_nobody(deployed: Deployed) -> No
 
 @pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
-async def test_a_silent_ledger_elsewhere_is_only_a_warning(deployed: Deployed) -> None:
+async def test_a_holder_without_a_route_is_read_through_a_port_forward(deployed: Deployed) -> None:
     scene = Scene(deployed.network, deployed.sandbox)
     await restore_east_without_volumes(scene)
     async with await scene.client("west") as client:
         route = "besu-node-member-carrier-1-json-rpc"
         await client.delete(ObjectRef("getambassador.io/v3alpha1", "Mapping", route, "carrier-bes"))
-    events = await scene.deploy()
-    assert (ended(events)[0], list_awaited_validators(events)) == (0, set())
-    warnings = [event.text for event in events if event.type == "notice" and event.level == "warning"]
-    assert any("cannot determine whether they have the ledger" in text for text in warnings), warnings
+    ((_, first),) = blocks(scene, "west").values()
+    assert ended(await scene.deploy())[0] == 0
+    assert {block for _, block in blocks(scene, "east", "west").values()} == {first}

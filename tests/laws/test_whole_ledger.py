@@ -220,6 +220,7 @@ def test_a_genesis_binds_keys_before_the_records_do():
 def test_a_sole_validator_with_a_restored_volume_needs_consent():
     world = Chain(chain((1, 0)))
     world.forget_everywhere(lambda ref: "v1.validator" in ref.name)
+    world.forget_everywhere(lambda ref: ref.kind == "StatefulSet" and "validator" in ref.name)
     assert world.propose(chain((1, 0))).error is None
     for objects in world.objects.values():
         for ref in objects:

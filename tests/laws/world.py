@@ -9,6 +9,7 @@ import itertools
 from dataclasses import replace
 
 from bevel_tui.clusters.state import inventory
+from bevel_tui.network.services import list_services
 from bevel_tui.operations.deploy.recording.founding_record import build_final_record, build_initial_record
 from bevel_tui.operations.deploy.run.network_records import find_outdated_records
 from bevel_tui.plan.decide.decide import decide
@@ -38,6 +39,7 @@ from bevel_tui.plan.observed.questions import (
 from bevel_tui.plan.observed.site_search import SearchedSite, SiteContents, SiteSearch
 from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.platforms.common.service_names import has_short_names
+from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import CLOSED, DEFAULTS, HOME, NETWORK, RESTORED, SHORT_NAMES, network_labels
@@ -74,6 +76,8 @@ class World:
         self.responding = ()
         #: the newest block that every node reports
         self.height = 0
+        #: exceptions by step ID; None if the node does not respond
+        self.heights = {}
         #: the ledger's own lists of members; None if no node answers
         self.ledger_lists = None
 
@@ -241,7 +245,13 @@ class _Answers(dict):
         if isinstance(question, LedgerMembers):
             return self.world.ledger_lists or NoAnswer(Code.LEDGER_UNREACHABLE, "No node answers.")
         if isinstance(question, NewestBlocks):
-            return dict.fromkeys(question.nodes, self.world.height)
+            channels = {service.channel for service in list_services(question.network)}
+            heights = {node: self.world.heights.get(node, self.world.height) for node in question.nodes}
+            return {
+                node: {channel: replace(UNNAMED, channel=channel, height=height) for channel in channels}
+                for node, height in heights.items()
+                if height is not None
+            }
         if isinstance(question, SiteSearch):
             return tuple(self.world.search(question.network, context) for context in self.world.responding)
         if isinstance(question, SiteContents):

@@ -18,11 +18,12 @@ from bevel_tui.operations.backup.restore_volumes import build_completion_patch
 from bevel_tui.plan.decide.decide_cleanup import decide_cleanup
 from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.decide.replaced_clusters import find_moves
-from bevel_tui.plan.observed import data_origins
+from bevel_tui.plan.observed import data_origins, stored_positions
 from bevel_tui.plan.observed.cluster_identities import MOVED_TO, Home, format_successor
 from bevel_tui.plan.observed.data_origins import DataOrigin
 from bevel_tui.plan.observed.site_search import SiteSearch
 from bevel_tui.plan.observed.stored_records import founding_ref
+from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject, Workload
@@ -140,6 +141,8 @@ class MovingWorld(World):
                 self.put(context, mark_restored(KubeObject(obj), backup))
             for volume in volumes.missing:
                 annotations = build_completion_patch(backup, volume)["metadata"]["annotations"]
+                positions = dict.fromkeys(("", "main"), ChainPosition(self.height + 1))
+                annotations[stored_positions.ANNOTATION] = stored_positions.format_positions(positions, backup.taken)
                 labels = {data_origins.RESTORED_FOR: "pay"}
                 self.put(context, volume.claim, uid=f"copy-{next(_SERIALS)}", annotations=annotations, labels=labels)
         return warnings

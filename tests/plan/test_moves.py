@@ -306,6 +306,7 @@ def test_cleanup_finds_keys_that_the_stored_preset_does_not_place_in_the_cluster
 def test_new_channels_after_losing_the_orderers_also_replace_the_peers():
     world = deployed("all-orderers")
     backups = world.back_up(volumes=False)
+    world.height = 7
     world.forget("old", lambda ref: ref.namespace == "mint-net")
     world.restore_backups(backups, "old")
     assert list_consents(world.propose(world.network).enforce) == {"genesis"}

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
 from functools import partial
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_each
@@ -13,12 +12,18 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers, list_namespace_questions, read_answers, start_observation
 from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.clusters.search_sites import list_site_readers
-from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
 from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, OneObject
-from bevel_tui.plan.observed.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks, OtherCluster
+from bevel_tui.plan.observed.questions import (
+    ChainHeight,
+    FormerCluster,
+    HasDnsRecords,
+    NewestBlocks,
+    NodeReadings,
+    OtherCluster,
+)
 from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.chain_head import ChainHead
@@ -39,8 +44,10 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
         if failures:
             raise failures[question.cluster]
 
-    async def read_blocks(question: NewestBlocks) -> Mapping[str, int]:
-        return await read_newest_blocks(backends.reach(question.network, options), clusters, question)
+    async def read_blocks(question: NewestBlocks) -> NodeReadings:
+        from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks  # only needed after a loss
+
+        return await read_newest_blocks(clusters, question)
 
     async def read_height(question: ChainHeight) -> ChainHead | None:
         return await read_chain_height(question.network, question.steps, clusters)

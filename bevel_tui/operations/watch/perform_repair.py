@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Mapping
 from functools import partial
 from pathlib import Path
 
@@ -21,6 +21,7 @@ from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_control import delete_pods
 from bevel_tui.clusters.nodes.node_stops import NodeStops
+from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.operation import NetworkOperation, evaluate_in
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.read_revisions import installed_objects
@@ -28,7 +29,12 @@ from bevel_tui.clusters.require_members import require_member
 from bevel_tui.operations.deploy.install.changed_workloads import reclaim_for_revision
 from bevel_tui.operations.deploy.install.outdated_pods import find_stuck_pods
 from bevel_tui.operations.watch.decide_repair import RepairProposal, RevisionObjects, decide_repair, find_network
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.second_ledger import needs_deployment
+from bevel_tui.plan.observed.ledger_members import LedgerMembers
 from bevel_tui.plan.observed.observed_state import Forbidden
+from bevel_tui.plan.observed.questions import NewestBlocks
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Pod
@@ -98,11 +104,27 @@ async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str |
             proposal = await operation.decide(lambda proposal: proposal)
         stops = NodeStops(proposal.network, proposal.plan.steps, clusters)
         node = stops.find_node(action.node)
+        if node is not None and action.kind != "restart-pod":
+            await _refuse_second_ledger(proposal, clusters, node)
         objection = None if node is None else await stops.find_quorum_shortfall(node)
         if objection is not None:
             cause = f"bevel-tui will not restart {node} now: {objection}."
             raise ProblemError(Problem(cause, f"To do it anyway, run: {action.command}"))
         yield
+
+
+async def _refuse_second_ledger(proposal: Proposal, clusters: Mapping[str, ConnectedCluster], node: LedgerNode) -> None:
+    """Raise ProblemError if the node has lost data, and only a deployment can start it safely."""
+    from bevel_tui.clusters.cluster_ledger import read_ledger_members
+    from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
+
+    readers: Readers = {
+        NewestBlocks: partial(read_newest_blocks, clusters),
+        LedgerMembers: partial(read_ledger_members, clusters),
+    }
+    if await apply_rule(partial(needs_deployment, node.id), proposal, clusters, readers):
+        cause = f"{node} has an empty or older volume, so starting it now could start a second ledger."
+        raise ProblemError(Problem(cause, f"Let a deployment start it: bevel-tui deploy {proposal.network.name}"))
 
 
 async def _restart_pod(access: ConnectedCluster, action: Action, proposal: RepairProposal) -> ActionDone:

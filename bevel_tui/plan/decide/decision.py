@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from bevel_tui.plan.corrections import AvailableCorrection, group_corrections
+from bevel_tui.plan.decide.equal_copies import ChainTransfer
+from bevel_tui.plan.decide.newest_block import LedgerCopy, StartVerdict
 from bevel_tui.plan.decide.repair_table import Repair
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.located_chart import LocatedChart
@@ -106,16 +108,32 @@ class OrderersWithLostBlocks:
 
 
 @dataclass(frozen=True, slots=True)
+class LedgerWait:
+    """A stage of one channel's verdict, as it applies to a step.
+
+    If the step joins orderers to the channel, `joins_first` names those that must join before the wait.
+    """
+
+    verdict: StartVerdict
+    awaited: tuple[LedgerCopy, ...]
+    joins_first: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
 class ReturningNodes:
     """What must happen before nodes that have lost their data can start.
 
     An instance with default values means that there are no such nodes.
     """
 
-    #: by a validator's step ID, the validators that must have synced the ledger before it may start
+    #: whether any voter starts on an empty or older volume
+    has_returning_voters: bool = False
+    #: the copying between volumes that precedes all steps
+    transfers: tuple[ChainTransfer, ...] = ()
+    #: by the ID of a step that starts voters: what it waits for, and the steps that must finish first
+    waits: Mapping[str, tuple[LedgerWait, ...]] = field(default_factory=dict)
     after: Mapping[str, tuple[ReleaseStep, ...]] = field(default_factory=dict)
-    #: the nodes that have the ledger, and their latest block
-    holders: tuple[ReleaseStep, ...] = ()
-    height: int = 0
+    #: the voters that count as behind until the deployment is complete
+    catching_up: tuple[ReleaseStep, ...] = ()
     forgetful: OrderersWithLostBlocks | None = None
     lost: LostResults = field(default_factory=LostResults)

@@ -117,16 +117,15 @@ class Refusal:
     @property
     def remedy(self) -> str:
         """All remedies, joined into one string."""
-        return " ".join(remedy.text for remedy in self.list_remedies())
+        separator = "\n" if self.effect.action == "begin-ledger" else " "  # its remedies end with commands
+        return separator.join(remedy.text for remedy in self.list_remedies())
 
     def list_remedies(self, permissions: Iterable[str] = ()) -> list[GateRemedy]:
         """Return the remedies, least destructive first.
 
-        Remedies that discard the ledger are omitted while a node is known to have it. `permissions` holds the
-        ``--allow-destructive`` values needed for all refused preset changes together.
+        `permissions` holds the ``--allow-destructive`` values needed for all refused preset changes together.
         """
-        remedies = [remedy for remedy in self.row.remedies if remedy.cost < Cost.LEDGER or not self.effect.holder]
-        remedies.sort(key=lambda remedy: remedy.cost)
+        remedies = sorted(self.row.remedies, key=lambda remedy: remedy.cost)
         return [GateRemedy(remedy.cost, self.fill(remedy.text, permissions)) for remedy in remedies]
 
     def fill(self, template: str, permissions: Iterable[str] = ()) -> str:

@@ -13,7 +13,6 @@ from functools import partial
 from itertools import product
 
 from bevel_tui.plan.decide import unique_data
-from bevel_tui.plan.decide.lost_volumes import OLDER_VOLUME
 from bevel_tui.plan.decide.old_nodes import (
     OldCluster,
     check_old_cluster,
@@ -23,6 +22,7 @@ from bevel_tui.plan.decide.old_nodes import (
 from bevel_tui.plan.decide.placement_rules import describe_cluster_problem, format_backup_command
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.replaced_clusters import Move, find_moves
+from bevel_tui.plan.decide.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.observed_state import ObservedState, collect_each, find_named
 from bevel_tui.plan.step_queries import list_rendered, select_releases

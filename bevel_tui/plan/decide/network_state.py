@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from bevel_tui.network.model import Organization
-from bevel_tui.plan.decide import loss_gate, lost_volumes
+from bevel_tui.plan.decide import loss_gate, second_ledger
 from bevel_tui.plan.decide.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.proposal import Proposal
@@ -51,7 +51,7 @@ def list_state_effects(proposal: Proposal) -> list[Effect]:
     effects += collect_each(lambda organization: _list_uses(proposal, organization), own)
     if proposal.refusals or loss_gate.evaluate(effects, proposal.command.allowed):
         return effects  # a restore may also bring the volumes back
-    return effects + lost_volumes.list_new_ledgers(proposal)
+    return effects + second_ledger.list_new_ledgers(proposal)
 
 
 def describe_as_checks(proposal: Proposal) -> list[CheckResult]:
@@ -62,13 +62,16 @@ def describe_as_checks(proposal: Proposal) -> list[CheckResult]:
 
 def _describe_as_check(refusal: Refusal, network: str) -> CheckResult:
     organization = refusal.effect.organization
+    code = _CODES.get(refusal.effect.action, "ledger-lost-organization")
+    if refusal.effect.action == "begin-ledger" and refusal.effect.name != GENESIS:  # the backup is already restored
+        code = "ledger-older-volumes"
     return CheckResult(
         id="ledger-organizations",
         cluster=refusal.effect.cluster,
         target=f"organization {organization}" if organization else f"network {network}",
         status="failed",
         summary=refusal.fill(refusal.row.message).rstrip("."),
-        code=_CODES.get(refusal.effect.action, "ledger-lost-organization"),
+        code=code,
         evidence=(refusal.reason,),
         facts={"network": network, "organization": organization, "namespace": refusal.effect.namespace},
         remedy=refusal.remedy,

@@ -11,9 +11,10 @@ from collections.abc import Callable, Iterable
 
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_services
-from bevel_tui.plan.decide.lost_volumes import find_loss_pattern
+from bevel_tui.plan.observed.node_roles import find_loss_pattern
 from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -60,13 +61,17 @@ def has_all_blocks(network: Network, steps: Iterable[Step], has_ledger: Callable
     for service in list_services(network):
         if service.kind != "consensus":
             continue
-        voters = set(service.quorum.list_nodes())
-        holders = {node for node in voters if node.id in releases and has_ledger(releases[node.id])}
-        if service.quorum.is_met(voters - holders):
-            return False
-        if service.channel and not service.quorum.is_met(holders):  # Raft replicates only from an elected leader
+        voters = [node for node in service.quorum.list_nodes() if node.id in releases]
+        if not has_all_blocks_of(service, {node for node in voters if has_ledger(releases[node.id])}):
             return False
     return True
+
+
+def has_all_blocks_of(service: Service, holders: set[LedgerNode]) -> bool:
+    """Like `has_all_blocks`, for one consensus service and the voters that have its ledger."""
+    if service.quorum.is_met(set(service.quorum.list_nodes()) - holders):
+        return False
+    return not service.channel or service.quorum.is_met(holders)  # Raft replicates only from an elected leader
 
 
 def _find_workload(step: ReleaseStep, claim: str) -> str:

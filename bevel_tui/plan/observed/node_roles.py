@@ -40,6 +40,17 @@ def list_consensus_sets(step: ReleaseStep) -> list[ObjectRef]:
     return [ref for ref in list_rendered(step, node.kind) if re.fullmatch(node.workload, ref.name)]
 
 
+def list_ledger_sets(step: ReleaseStep) -> list[ObjectRef]:
+    """Return the StatefulSets in which a node stores its blocks."""
+    return list_consensus_sets(step) or list_rendered(step, "StatefulSet")
+
+
+def find_loss_pattern(step: ReleaseStep) -> str | None:
+    """Return the pattern of the error that a Raft node exits with when it has lost blocks, or None for other nodes."""
+    node = find_consensus_container(step.chart)
+    return None if node is None or node.consensus is None else node.consensus.lost
+
+
 def plan_stop_lanes(
     services: Iterable[Service], nodes: Sequence[LedgerNode], releases: Mapping[str, ReleaseStep]
 ) -> list[list[LedgerNode]]:

@@ -6,10 +6,15 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import ObservedState, Question
 from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.network import Network
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
+
+#: step ID -> channel ("" on a ledger without channels) -> what the node reports
+NodeReadings = Mapping[str, Mapping[str, LedgerMetrics]]
 
 
 class BundleReports(NamedTuple):
@@ -53,12 +58,12 @@ class OtherCluster(Question[ObservedState]):
 
 
 @dataclass(frozen=True, slots=True)
-class NewestBlocks(Question[Mapping[str, int]]):
-    """Query for the latest block of each of the `nodes`, by step ID. Nodes that don't respond are omitted."""
+class NewestBlocks(Question[NodeReadings]):
+    """Query for the newest blocks of the `nodes`, which are step IDs. Nodes that don't respond are omitted."""
 
     nodes: tuple[str, ...]
     network: Network = field(compare=False, repr=False)
-    steps: tuple[Step, ...] = field(compare=False, repr=False)
+    plan: Plan = field(compare=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Protocol
 
+from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.pod_commands import PodRunner
@@ -15,6 +16,7 @@ from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.reachability.probe_pod.service_checks import PodProbes
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import Endpoint
 
 if TYPE_CHECKING:
@@ -98,6 +100,18 @@ class HealthChecks(Protocol):
         ...
 
 
+@dataclass(frozen=True, slots=True)
+class HeightReader:
+    """How to query a node for its newest blocks, at its endpoint with this `probe` or at this `port` of its pod."""
+
+    probe: str
+    port: int
+    read: Callable[[NodeAccess], Awaitable[Sequence[LedgerMetrics]]]
+    """Returns one entry for each channel that the node has joined. Raises ProbeError."""
+    list_partners: Callable[[Network, str], Iterable[str]]
+    """Returns the names of the partners that hold a channel's blocks, but cannot be queried."""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Checks:
     """The checks for one platform. Components without a check of their own get a connection test."""
@@ -129,12 +143,8 @@ class Checks:
 
     After a deployment, failed checks are retried for at least this long, unless the preset sets `probe.retry`.
     """
-    majority: Callable[[Network], int] | None = None
-    """The smallest number of validators that can produce blocks on their own.
-
-    Set this if validators with empty volumes would start a new ledger from the same genesis. `transaction_probe` must
-    then report the latest block in the ``block`` fact.
-    """
+    heights: HeightReader | None = None
+    """Set if nodes report their newest blocks, which lets voters that have lost data start in stages."""
     round_timers: Callable[[Network], RoundTimers] | None = None
     """Set if validators spread over several clusters keep increasing their round timeouts while they have no quorum."""
     node_metrics: Callable[[Network], NodeMetrics | None] = lambda network: None

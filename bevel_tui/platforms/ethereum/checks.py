@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 
-from bevel_tui.platforms.common.checks import Checks, ReachedNode, RoundTimers
-from bevel_tui.platforms.common.organizations import founder
+from bevel_tui.platforms.common.access.ledger_access import NodeAccess
+from bevel_tui.platforms.common.checks import Checks, HeightReader, ReachedNode, RoundTimers
 from bevel_tui.platforms.ethereum import exposure, pod_checks, pod_transaction, private_transaction
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import (
@@ -17,16 +18,18 @@ from bevel_tui.platforms.ethereum.consensus_limits import (
     longest_pause,
     quorum,
 )
-from bevel_tui.platforms.ethereum.names import NODE_CHARTS, ethereum_roles
+from bevel_tui.platforms.ethereum.names import NODE_CHARTS
 from bevel_tui.platforms.ethereum.node_figures import describe_metrics
 from bevel_tui.platforms.ethereum.probes import grows, json_rpc, mesh, peers, websocket
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
+from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.tessera.tessera_probe import tessera
 from bevel_tui.platforms.ethereum.transaction import prove
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_agreement import compare_ledgers
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_blocks
+from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.service_checks import PodProbe, PodProbes, ResponseResult, unhealthy_component
@@ -36,6 +39,7 @@ from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Ta
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import Endpoint
 
 RPC = "json-rpc"
@@ -177,13 +181,18 @@ def _evaluate_upcheck(where: str, answer: str) -> ResponseResult | None:
     return unhealthy_component(where, answer, [] if "up" in answer.lower() else [answer[:100]])
 
 
-def _find_quorum(network: Network) -> int:
-    """Return how many validators are needed to start the chain from block 0.
+async def _read_height(node: NodeAccess) -> list[LedgerMetrics]:
+    from bevel_tui.platforms.ethereum.ledger.ledger_requests import request_batch  # only needed after a loss
 
-    Only the founder's validators count, because the others are not in the genesis.
-    """
-    consensus = read_settings(network).consensus
-    return quorum(ethereum_roles(network, founder(network)).validators, consensus)
+    (number,) = await request_batch(node, [("eth_blockNumber", [])], required=True)
+    try:
+        return [replace(UNNAMED, height=int(number, 16))]
+    except (TypeError, ValueError):
+        raise ProbeError("answer", "eth_blockNumber did not return a number") from None
+
+
+def _list_partners(network: Network, channel: str) -> list[str]:
+    return [name for name, _, _ in network.platform.list_external_nodes()]
 
 
 def _describe_round_timers(network: Network) -> RoundTimers:
@@ -197,7 +206,7 @@ def _describe_round_timers(network: Network) -> RoundTimers:
 
 CHECKS = Checks(
     start=START,
-    majority=_find_quorum,
+    heights=HeightReader(RPC, HTTP_PORT, _read_height, _list_partners),
     round_timers=_describe_round_timers,
     probes={
         RPC: ProtocolProbe(partial(_probe_node, json_rpc)),

@@ -22,7 +22,7 @@ from tests.operations.deploy.conftest import MemoryCluster
 
 
 def lost(kind: Any = "create-keys", **facts: Any) -> Effect:
-    words = dict.fromkeys(("network", "context", "lack", "secret", "release", "effect"), "x")
+    words = dict.fromkeys(("network", "context", "lack", "secret", "release", "effect", "remedy"), "x")
     return Effect(action=kind, words=words, **{"organization": "beta", "name": "beta", **facts})
 
 
@@ -58,10 +58,9 @@ def test_the_backup_is_named_before_the_loss(loss: Effect, way_on: str) -> None:
     assert verdict.remedy.index("bevel-tui restore") < verdict.remedy.index(way_on)
 
 
-@pytest.mark.parametrize("holder", ["", "member-1"])
-def test_no_new_ledger_is_offered_beside_a_known_one(holder: str) -> None:
-    (verdict,) = evaluate([lost("begin-ledger", name=GENESIS, holder=holder)])
-    assert ("--allow-destructive genesis" in verdict.remedy) == (not holder)
+def test_a_new_ledger_is_offered_last() -> None:
+    (verdict,) = evaluate([lost("begin-ledger", name=GENESIS)])
+    assert ["--allow-destructive genesis" in remedy.text for remedy in verdict.list_remedies()] == [False, False, True]
 
 
 POOL = change(

@@ -13,13 +13,14 @@ from functools import partial
 
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod
+from bevel_tui.operations.deploy.confirm import decide_steps_again
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.operations.deploy.install.apply_release import apply_release
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.install.reset_round_timers import resume_ledger
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_turn
 from bevel_tui.operations.deploy.install.terminating_objects import wait_for_deleted_objects
-from bevel_tui.operations.deploy.install.wait_for_ledger import wait_for_ledger_sync
+from bevel_tui.operations.deploy.install.wait_for_ledger import select_first_joins, wait_for_ledger_sync
 from bevel_tui.operations.deploy.install.wait_until_ready import STOPPED_WAIT, ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
@@ -53,6 +54,13 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
     decision = _decide_with_files(ctx, step, ctx.decisions[step.id])
     if decision.action == "refuse":
         return _describe_refusal(ctx, step, decision)
+    first_joins = select_first_joins(ctx, step)
+    if first_joins is not None:
+        failure = await _install_first_joins(ctx, first_joins, decision, deadline)
+        if failure:
+            return failure
+        await decide_steps_again(ctx, step.id)
+        decision = ctx.decisions[step.id]
     ledger_result = await wait_for_ledger_sync(ctx, step) or await resume_ledger(ctx, step)
     if ledger_result:
         return ledger_result
@@ -84,8 +92,23 @@ def _decide_with_files(ctx: RunContext, step: ReleaseStep, decision: Decision) -
         return decision
     if ctx.handoffs.followed_files(step.id) == decision.files:
         return decision
+    return _require_upgrade(step, decision)
+
+
+def _require_upgrade(step: ReleaseStep, decision: Decision) -> Decision:
     repair = TABLE["different", hooks_of(step.expects)]
     return replace(decision, action=repair.action, cause=repair.cause, repair=repair)
+
+
+async def _install_first_joins(
+    ctx: RunContext, step: ReleaseStep, decision: Decision, deadline: float | None
+) -> Result | None:
+    """Join only some orderers to a channel. Return None when they have joined, or the step's result otherwise."""
+    if decision.action == "none":
+        decision = _require_upgrade(step, decision)
+    waiting = ReleaseWait.of(ctx, step)
+    await waiting.follow()
+    return await _install(ctx, step, decision, waiting, deadline) or await waiting.until()
 
 
 async def _install(

@@ -30,6 +30,7 @@ from bevel_tui.tasks import gather_or_stop
 
 async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
     """Extend `needs` so that running nodes restart one at a time, and record that order in `ctx.schedule`."""
+    needs = _bypass_delayed_steps(ctx, needs)
     nodes = list_ledger_nodes(ctx.network)
     stoppable = [node for node in nodes if _is_managed(ctx, node) and is_stoppable(node)]
     changing = [node for node in stoppable if _is_running_and_may_change(ctx, node)]
@@ -47,6 +48,23 @@ async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
     services = _list_guarded_services(ctx, nodes, leaving, gone, blocked_ids)
     ctx.schedule.stops = NodeStops(ctx.network, steps, ctx.clusters, services)
     return needs
+
+
+def _bypass_delayed_steps(ctx: RunContext, needs: Needs) -> Needs:
+    """Let the nodes that a returning voter waits for start before it, even if the plan installs them later.
+
+    The plan's order only matters to a first deployment, in which each node adds its keys and its address.
+    """
+    after = {step_id: {step.id for step in steps} for step_id, steps in ctx.proposal.returning.after.items()}
+    planned = {step.id: set(step.needs) & set(needs[step.id]) for step in ctx.plan.steps if step.id in after}
+    bypassed = dict(needs)
+    for delayed_id, awaited_ids in after.items():
+        inherited = sorted(add_needed_ids(planned, [delayed_id]) - after.keys())
+        for step_id in add_needed_ids(bypassed, awaited_ids) & bypassed.keys():
+            if delayed_id in bypassed[step_id] and delayed_id not in after.get(step_id, ()):
+                remaining = [need for need in bypassed[step_id] if need != delayed_id]
+                bypassed[step_id] = tuple(dict.fromkeys([*remaining, *inherited]))
+    return bypassed
 
 
 def _is_managed(ctx: RunContext, node: LedgerNode) -> bool:

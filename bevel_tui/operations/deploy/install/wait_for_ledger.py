@@ -3,90 +3,167 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 
 from bevel_tui.clusters.jobs import replace_job
+from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.install.mounted_objects import create_deleted
 from bevel_tui.operations.deploy.install.reset_raft_leader import restart_other_nodes
 from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
-from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.decide.decision import LedgerWait
+from bevel_tui.plan.decide.newest_block import LedgerCopy
+from bevel_tui.plan.decide.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.plan.observed.questions import NewestBlocks
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.errors import Code
 from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import Object
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl
 
 #: Seconds between queries for the latest blocks, and between reads of a Job that is being rerun.
 _BLOCK_POLL_SECONDS = 2.0
 _JOB_POLL_SECONDS = 1.0
+#: Seconds without a new block after which a download from a holder of unknown height counts as complete.
+_QUIET_SECONDS = 30.0
 
 
 async def wait_for_ledger_sync(ctx: RunContext, step: ReleaseStep) -> Result | None:
-    """Recreate any deleted objects, then wait until the validators ordered before `step` have synced the ledger.
+    """Recreate any deleted objects, then wait until the nodes ordered before `step` have synced the ledger.
 
     Return None if the step can proceed, or its result otherwise.
     """
     await create_deleted(ctx, step)
     returning = ctx.proposal.returning
+    for wait in returning.waits.get(step.id, ()):
+        failure = await _wait_for_blocks(ctx, step, wait)
+        if failure:
+            return failure
     if returning.forgetful is not None:
         failure = await restart_other_nodes(ctx, returning.forgetful, step)
         if failure:
             return failure
-    if step.id in returning.lost.jobs:
+    if step.id in returning.lost.jobs and ctx.decisions[step.id].action == "none":
         return await _rerun_jobs(ctx, step, returning.lost.jobs[step.id])
-    return await _wait_for_blocks(ctx, step) if step.id in returning.after else None
+    return None
 
 
-async def _wait_for_blocks(ctx: RunContext, step: ReleaseStep) -> Result | None:
-    """Wait until the earlier validators have reached the ledger's height. Every new block resets the timeout."""
-    earlier = ctx.proposal.returning.after[step.id]
-    height = ctx.proposal.returning.height
-    question = NewestBlocks(tuple(validator.id for validator in earlier), ctx.network, ctx.plan.steps)
+def select_first_joins(ctx: RunContext, step: ReleaseStep) -> ReleaseStep | None:
+    """Return a channel's release with only the orderers that must join before the others, or None if there are none.
+
+    The Job joins every orderer in its values. [fabric-osnadmin-channel-create/templates/osn_create_channel.yaml]
+    """
+    names = [name for wait in ctx.proposal.returning.waits.get(step.id, ()) for name in wait.joins_first]
+    if not names:
+        return None
+    orderers = [orderer for orderer in step.values["orderers"] if orderer["name"] in names]
+    return replace(step, values={**step.values, "orderers": orderers})
+
+
+async def _wait_for_blocks(ctx: RunContext, step: ReleaseStep, wait: LedgerWait) -> Result | None:
+    """Wait until the awaited nodes have the newest block. Every block that they download resets the timeout."""
+    verdict = wait.verdict
+    is_open_ended = verdict.danger == "unknown-height" and not verdict.is_raft
+    block = max(verdict.block, 1) if is_open_ended else verdict.block
     loop = asyncio.get_running_loop()
-    started = loop.time()
-    reported_blocks: dict[str, int] | None = None
+    progressed_at = loop.time()
+    heights: dict[LedgerCopy, int] = {}
+    reported: list[str] = []
     while True:
-        newest = await read_newest_blocks(ctx.tools.reach, ctx.clusters, question)
-        lagging = [validator for validator in earlier if newest.get(validator.id, -1) < height]
-        if not lagging:
+        readings = await _read_channel(ctx, wait)
+        for copy, figures in readings.items():
+            height = figures.height or 0
+            if copy not in heights:  # later readings would make the target run away on a live chain
+                block = max(block, height)
+            earlier = heights.get(copy, -1)
+            if earlier < height and (earlier < block or is_open_ended):
+                progressed_at = loop.time()
+            heights[copy] = max(earlier, height)
+        lagging = [copy for copy in wait.awaited if not _has_caught_up(copy, readings.get(copy), block)]
+        quiet_seconds = loop.time() - progressed_at
+        if not lagging and (not is_open_ended or quiet_seconds >= _QUIET_SECONDS or _has_quorum(wait)):
             return None
-        if newest != reported_blocks:
-            progress = (
-                f"{validator.release} to download the ledger: block {newest.get(validator.id, 0)} of {height}"
-                for validator in lagging
-            )
+        progress = [
+            f"{one.node.release} to download the ledger: block {heights.get(one, 0)} of {block}" for one in lagging
+        ]
+        progress = progress or ["any newer blocks from the nodes that cannot be queried"]
+        if progress != reported:
             ctx.report_wait(step, *progress)
-        if sum(newest.values()) > sum((reported_blocks or {}).values()):
-            started = loop.time()
-        reported_blocks = newest
-        if loop.time() - started > choose_retry_time(ctx.network):
-            return _describe_stalled_sync(ctx, lagging)
+        reported = progress
+        if lagging and quiet_seconds > choose_retry_time(ctx.network):
+            responding = [copy for copy in lagging if copy in readings]
+            if responding:
+                return _describe_stalled_sync(ctx, wait, responding, block)
+            return _check_silent_nodes(ctx, wait, lagging)
         if await ctx.cancel.pause(_BLOCK_POLL_SECONDS):
-            return Result("cancelled", "stopped while other validators were downloading the ledger")
+            return Result("cancelled", "stopped while other nodes were downloading the ledger")
 
 
-def _describe_stalled_sync(ctx: RunContext, lagging: list[ReleaseStep]) -> Result:
-    returning = ctx.proposal.returning
+async def _read_channel(ctx: RunContext, wait: LedgerWait) -> Mapping[LedgerCopy, LedgerMetrics]:
+    channel = wait.verdict.service.channel
+    copies = {copy.node.id: copy for copy in wait.awaited}
+    plan = replace(ctx.plan, steps=ctx.proposal.all_steps)
+    readings = await read_newest_blocks(ctx.clusters, NewestBlocks(tuple(copies), ctx.network, plan))
+    return {copies[node_id]: channels[channel] for node_id, channels in readings.items() if channel in channels}
+
+
+def _has_caught_up(copy: LedgerCopy, figures: LedgerMetrics | None, block: int) -> bool:
+    """Return whether a node has the block. An orderer that lost data also needs a leader, whose log may be longer."""
+    if figures is None or (figures.height or 0) < block:
+        return False
+    return copy.volume == "kept" or figures.has_leader is not False
+
+
+def _has_quorum(wait: LedgerWait) -> bool:
+    """Return whether the voters that have started may be producing blocks, so that the chain never becomes quiet."""
+    present = [voter for voter in wait.verdict.voters if not voter.is_returning and voter.state != "stopped"]
+    return wait.verdict.service.quorum.is_met({copy.node for copy in (*present, *wait.awaited)})
+
+
+def _check_silent_nodes(ctx: RunContext, wait: LedgerWait, silent: Sequence[LedgerCopy]) -> Result | None:
+    """Return a failure unless the voters may start although the heights of the `silent` nodes are unknown."""
+    kept = {voter.node for voter in wait.verdict.voters if voter.volume == "kept"}
+    if OLDER_VOLUME in ctx.proposal.command.allowed or wait.verdict.service.quorum.is_met(kept):
+        return None
+    return Result.failed(
+        f"Cannot read the newest block of {join_names([copy.node.release for copy in silent])}. "
+        "Starting more voters now could start a second ledger.",
+        "Check that these nodes run (bevel-tui status) and that you have permission for pods/portforward, then deploy "
+        f"again. If their logs show that they have caught up, add: --allow-destructive {OLDER_VOLUME}",
+        code=Code.DESTRUCTIVE,
+    )
+
+
+def _describe_stalled_sync(ctx: RunContext, wait: LedgerWait, lagging: Sequence[LedgerCopy], block: int) -> Result:
+    verdict = wait.verdict
+    holder_ids = {copy.node.id for copy in verdict.copies if copy not in lagging and not copy.is_returning}
     restarts = [
         f"{kubectl(ctx.access(node).context, node.namespace)} delete pod {ref.name}-0"
-        for node in returning.holders
-        if node.managed
+        for node in select_releases(ctx.plan.steps)
+        if node.managed and node.id in holder_ids
         for ref in list_consensus_sets(node)
     ]
-    retry_remedy = (
-        f"restart the nodes that have the ledger, then deploy again: {' && '.join(restarts)}"
-        if restarts
-        else "ask the other operators to restart their nodes, then deploy again."
-    )
+    remedy = "Check whether the nodes can reach each other (bevel-tui check)."
+    if verdict.is_raft:
+        remedy += " Every surviving orderer must be running. If one is lost too, delete its claim. Then deploy again."
+    else:
+        remedy += " A node never dials a peer whose hostname did not resolve when the node started. In that case, "
+        if restarts:
+            remedy += (
+                f"restart the nodes that have the ledger, and deploy again when they are ready: {' && '.join(restarts)}"
+            )
+        else:
+            remedy += "ask the other operators to restart their nodes, then deploy again."
     return Result.failed(
-        f"{', '.join(node.release for node in lagging)} received no blocks from the nodes that have the ledger up to block "
-        f"{returning.height}. Starting another validator now would make the validators create a new ledger.",
-        "Check whether the nodes can reach each other (bevel-tui check). A node never dials a peer whose hostname did not "
-        f"resolve when the node started. In that case, {retry_remedy}",
+        f"{join_names([copy.node.release for copy in lagging])} received no blocks from the nodes that have "
+        f"{verdict.service.name} up to block {block}. Starting more voters now would start a second ledger.",
+        remedy,
         code=Code.DESTRUCTIVE,
     )
 

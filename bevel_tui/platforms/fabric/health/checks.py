@@ -5,7 +5,8 @@ from __future__ import annotations
 import json
 from functools import partial
 
-from bevel_tui.platforms.common.checks import Checks
+from bevel_tui.platforms.common.access.ledger_access import NodeAccess
+from bevel_tui.platforms.common.checks import Checks, HeightReader
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.pod_commands import PodRunner
 from bevel_tui.platforms.common.quorums import LedgerNode
@@ -14,14 +15,16 @@ from bevel_tui.platforms.fabric.health.node_figures import read_page, read_reque
 from bevel_tui.platforms.fabric.health.probes import fabric_operations, probe_ca, probe_grpc
 from bevel_tui.platforms.fabric.health.relay import describe_relay
 from bevel_tui.platforms.fabric.health.transaction import prove
-from bevel_tui.platforms.fabric.names import chaincodes, channels, split_by_channel
+from bevel_tui.platforms.fabric.names import chaincodes, channels, list_partners, split_by_channel
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
 from bevel_tui.reachability.ledger_probes import ProtocolProbe
 from bevel_tui.reachability.probe_pod.service_checks import PodProbe, ResponseResult, unhealthy_component
-from bevel_tui.reachability.protocols.streams import ProbeResult, Target
+from bevel_tui.reachability.protocols.http import http
+from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import Endpoint
 
 OPERATIONS = "fabric-operations"
@@ -56,6 +59,13 @@ def _list_failed_components(response: str) -> list[str]:
 
 def _evaluate_health(component: str, response: str) -> ResponseResult | None:
     return unhealthy_component(component, response, _list_failed_components(response))
+
+
+async def _read_heights(node: NodeAccess) -> list[LedgerMetrics]:
+    response = node.target and await http(node.target, None, False, {}, path="/metrics", limit=16 << 20)
+    if response is None or response.status != 200:
+        raise ProbeError("answer", "the node does not serve its metrics")
+    return read_page(response.text)
 
 
 def _list_channels(network: Network, node: LedgerNode) -> list[str]:
@@ -96,6 +106,7 @@ CHECKS = Checks(
     compare=(compare_nodes,),
     common=describe_channels,
     node_metrics=_describe_metrics,
+    heights=HeightReader(OPERATIONS, 9443, _read_heights, list_partners),
     pod_transaction=prove,
     exposure_probes={OPERATIONS: probe_log_level},
     find_exposures=find_exposures,

@@ -1,0 +1,75 @@
+"""Read each node's newest block on every channel, through a port forward or else at its public endpoint."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+
+from bevel_tui.clusters.cluster_ledger import ClusterLedger
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.plan.observed.node_roles import list_ledger_sets
+from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
+from bevel_tui.platforms.common.checks import HeightReader
+from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.snapshot import LedgerMetrics
+from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
+from bevel_tui.tasks import gather_all
+
+_FAILURES = (ApiError, BevelError, LedgerUnreadable, ProbeError, OSError)
+
+
+async def read_newest_blocks(clusters: Mapping[str, ConnectedCluster], question: NewestBlocks) -> NodeReadings:
+    """Query the nodes concurrently. Those that don't respond are omitted."""
+    reader = platform(question.network.platform.type).checks().heights
+    if reader is None:
+        return {}
+
+    async def read_node(step: ReleaseStep) -> Sequence[LedgerMetrics] | None:
+        for endpoint in (one for one in step.endpoints if one.probe == reader.probe):
+            if step.managed and step.cluster in clusters:
+                with suppress(*_FAILURES):
+                    return await _read_forwarded(clusters[step.cluster], question, reader, step, endpoint)
+            with suppress(*_FAILURES):
+                return await _read_public(clusters, question, reader, endpoint)
+        return None
+
+    steps = [step for step in select_releases(question.plan.steps) if step.id in question.nodes]
+    readings = {}
+    for step, channels in zip(steps, await gather_all(map(read_node, steps)), strict=True):
+        if channels is not None:
+            readings[step.id] = {figures.channel: figures for figures in channels}
+    return readings
+
+
+async def _read_forwarded(
+    access: ConnectedCluster, question: NewestBlocks, reader: HeightReader, step: ReleaseStep, endpoint: Endpoint
+) -> Sequence[LedgerMetrics]:
+    seconds = question.network.probe.timeout
+    forwarding = access.client.forward_port(str(step.namespace), f"{list_ledger_sets(step)[0].name}-0", reader.port)
+    async with asyncio.timeout(2 * seconds), forwarding as port:
+        target = Target("localhost", port, "127.0.0.1", Dialer(), seconds)
+        return await reader.read(NodeAccess(replace(endpoint, protocol="http"), target))
+
+
+async def _read_public(
+    clusters: Mapping[str, ConnectedCluster], question: NewestBlocks, reader: HeightReader, endpoint: Endpoint
+) -> Sequence[LedgerMetrics] | None:
+    # Only this endpoint is looked up, because the names and addresses of a lost cluster may not exist.
+    steps = []
+    for step in question.plan.steps:
+        steps.append(replace(step, endpoints=_select_endpoint(step, endpoint)) if isinstance(step, CheckStep) else step)
+    ledger = ClusterLedger(question.network, replace(question.plan, steps=tuple(steps)), clusters)
+    node = next((node for node in await ledger.nodes(reader.probe) if node.target), None)
+    return None if node is None else await reader.read(node)
+
+
+def _select_endpoint(check: CheckStep, endpoint: Endpoint) -> tuple[Endpoint, ...]:
+    return tuple(one for one in check.endpoints if one.id == endpoint.id)

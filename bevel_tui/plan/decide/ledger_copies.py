@@ -1,0 +1,294 @@
+"""Collect the facts for `newest_block`: who votes on each channel, and which blocks each node holds.
+
+The claims show whether a node has lost data. Nodes and the ledger are only queried if such a node is about to start.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+
+from bevel_tui.network.membership import list_memberships
+from bevel_tui.network.services import list_services
+from bevel_tui.plan.decide.equal_copies import ChainTransfer, plan_transfers, predict_positions
+from bevel_tui.plan.decide.newest_block import LedgerCopy, RunState, StartVerdict, VolumeState, check_start
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.observed import fingerprints
+from bevel_tui.plan.observed.ledger_members import find_ledger_lists
+from bevel_tui.plan.observed.node_roles import (
+    find_consensus_container,
+    find_endorser,
+    find_loss_pattern,
+    list_consensus_sets,
+    list_ledger_sets,
+)
+from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, apply_to_each
+from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
+from bevel_tui.plan.observed.stored_records import read_backup_time
+from bevel_tui.plan.observed.volume_marks import is_claim_of
+from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.platforms import names_and_ports
+from bevel_tui.platforms.common.membership import list_nodes
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.objects import KubeObject, Workload
+from bevel_tui.records.steps import ReleaseStep, Step
+
+#: annotation on a restored claim whose voter has started in a stage, until a deployment completes
+CATCHING_UP = "bevel-tui.dev/catching-up"
+#: the role of a holder that runs its nodes with other tools
+PARTNER = "partner"
+
+
+@dataclass(frozen=True, slots=True)
+class VoterStarts:
+    """The verdict on each channel. It assumes that the `transfers` are complete before any node starts."""
+
+    verdicts: tuple[StartVerdict, ...] = ()
+    transfers: tuple[ChainTransfer, ...] = ()
+
+
+def check_voter_starts(proposal: Proposal) -> VoterStarts:
+    """Apply `newest_block` to the observed state. The result is empty if no voter starts without its data."""
+    facts = proposal.former_state
+    members = platform(proposal.network.platform.type).members()
+    if facts is None or members is None or facts.applied.platform.joins_chain:
+        return VoterStarts()
+    if facts.applied.platform.type != proposal.network.platform.type:
+        return VoterStarts()
+    steps = _find_ledger_steps(proposal, facts)
+    candidates = [node for node in steps if node.role in members.ROLES]
+    if set(apply_to_each(lambda node: _classify_volume(proposal, steps[node]), candidates)) <= {"kept"}:
+        return VoterStarts()
+    copies = apply_to_each(lambda node: _describe_copy(proposal, facts, node, steps[node]), steps)
+    if not any(copy.is_returning and copy.node in candidates for copy in copies):
+        return VoterStarts()
+    has_run = _has_ledger_run(proposal, facts, steps)
+    readings = _read_heights(proposal, [copy for copy in copies if has_run or copy.node.managed])
+    has_blocks = any(figures.height for channels in readings.values() for figures in channels.values())
+    if not has_run and not has_blocks:
+        return VoterStarts()
+    services = _list_voting_services(proposal, facts, copies, can_query=has_blocks)
+    transfers = _plan_transfers(proposal, services, copies, steps)
+    verdicts = []
+    for service in services:
+        add_block = partial(_add_block, proposal, service.channel, readings, transfers)
+        holders = [add_block(copy, steps[copy.node]) for copy in copies if _is_on_channel(facts, service, copy.node)]
+        holders += _list_outsiders(facts, service)
+        if not has_run:  # the other nodes may not exist yet
+            holders = [copy for copy in holders if copy.block is not None or copy.node in service.quorum.parts]
+        verdicts.append(check_start(service, holders, _choose_stage_size(facts)))
+    return VoterStarts(tuple(verdicts), transfers)
+
+
+def list_ledger_claims(running: ObservedState, step: ReleaseStep) -> list[KubeObject]:
+    """Return the claims of `list_ledger_sets`."""
+    names = [ref.name for ref in list_ledger_sets(step)]
+    claims = map(KubeObject, running.namespace(step.cluster, step.namespace).claims)
+    return [claim for claim in claims if any(is_claim_of(claim.name, name) for name in names)]
+
+
+def list_join_steps(steps: Sequence[Step], orderer: ReleaseStep) -> list[ReleaseStep]:
+    """Return the releases whose Jobs join an orderer to its channels. Each is named after its channel."""
+    if find_loss_pattern(orderer) is None:
+        return []
+    sets = set(list_consensus_sets(orderer))
+    return [step for step in select_releases(steps) if step.cluster == orderer.cluster and sets & set(step.stores_in)]
+
+
+def _find_ledger_steps(proposal: Proposal, facts: PermanentFacts) -> dict[LedgerNode, ReleaseStep]:
+    """Return the last deployment's nodes that store blocks, in installation order."""
+    roles = {(owner.name, node.name): node.role for owner, node in names_and_ports.nodes(facts.applied)}
+    steps = {}
+    for step in select_releases(proposal.former_steps):
+        owner = step.organization or ""
+        role = roles.get((owner, step.release))
+        if role and (find_consensus_container(step.chart) or find_endorser(step.chart)):
+            is_own = proposal.running.is_own(step)
+            steps[LedgerNode(owner, step.cluster, str(step.namespace), step.release, role, is_own)] = step
+    return steps
+
+
+def _classify_volume(proposal: Proposal, step: ReleaseStep) -> VolumeState:
+    """Tell from its claims whether a node has lost data. Other operators are trusted to keep their volumes."""
+    running = proposal.running
+    if not running.is_own(step) or step.id in proposal.current_copies:
+        return "kept"
+    claims = [claim for claim in list_ledger_claims(running, step) if claim.phase != "Lost"]
+    if not claims:
+        return "empty"
+    if any(map(read_backup_time, claims)):
+        return "restored"
+    if any(CATCHING_UP in claim.annotations for claim in claims):
+        return "replaced"
+    if any(map(_is_marked, claims)):
+        return "kept"
+    # a complete deployment marks keys and claims together, so these claims are newer
+    if any(map(_is_marked, map(KubeObject, running.namespace(step.cluster, step.namespace).secrets))):
+        return "empty" if all(map(_is_blank, claims)) else "replaced"
+    return "replaced" if any(_is_join_lost(running, join, step) for join in _list_joins(proposal, step)) else "kept"
+
+
+def _is_marked(obj: KubeObject) -> bool:
+    return bool(fingerprints.read_mark(obj)[0])
+
+
+def _is_blank(claim: KubeObject) -> bool:
+    return claim.phase == "Pending" and not {"dataSource", "dataSourceRef", "volumeName"} & claim.spec.keys()
+
+
+def _list_joins(proposal: Proposal, step: ReleaseStep) -> list[ReleaseStep]:
+    return list_join_steps(proposal.former_steps, step)
+
+
+def _is_join_lost(running: ObservedState, join: ReleaseStep, orderer: ReleaseStep) -> bool:
+    """Return whether an orderer's volume was created after the Job that joined it to a channel."""
+    names = {ref.name for ref in (*list_rendered(join, "Job"), *join.earlier_hooks)}
+    jobs = map(Workload, running.list(join.cluster, "batch/v1", "Job", join.namespace))
+    created = max(claim.meta.text("creationTimestamp") for claim in list_ledger_claims(running, orderer))
+    return any("" < job.status.text("completionTime") < created for job in jobs if job.name in names)
+
+
+def _describe_copy(proposal: Proposal, facts: PermanentFacts, node: LedgerNode, step: ReleaseStep) -> LedgerCopy:
+    """Describe a node without its height, which differs between channels."""
+    if not node.managed:
+        return LedgerCopy(node)
+    volume = _classify_volume(proposal, step)
+    if volume == "replaced" and (node.organization, node.release) not in list_nodes(facts.deployed):
+        volume = "kept"  # an interrupted run has added the node
+    state: RunState = "starting"
+    may_need_join = volume == "replaced" and bool(_list_joins(proposal, step))
+    if volume != "empty" and not may_need_join and _is_running(proposal.running, step):
+        state = "running"
+    elif node.organization in proposal.command.left_alone or all(step.id != one.id for one in proposal.plan.steps):
+        state = "stopped"
+    backup = max(map(read_backup_time, list_ledger_claims(proposal.running, step)), default="")
+    return LedgerCopy(node, volume, state, backup=backup)
+
+
+def _is_running(running: ObservedState, step: ReleaseStep) -> bool:
+    workloads = running.namespace(step.cluster, step.namespace).stateful_sets
+    return any(workload.replicas for workload in workloads if workload.ref in list_ledger_sets(step))
+
+
+def _has_ledger_run(proposal: Proposal, facts: PermanentFacts, steps: Mapping[LedgerNode, ReleaseStep]) -> bool:
+    """Return whether the records or the claims show more than an unfinished first deployment."""
+    running = proposal.running
+    if facts.is_complete or facts.completed or any(each.founding_backup for each in running.records.values()):
+        return True
+    claims = [claim for node, step in steps.items() if node.managed for claim in list_ledger_claims(running, step)]
+    return any(_is_marked(claim) or read_backup_time(claim) for claim in claims)
+
+
+def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadings:
+    """Query the running nodes. The orderers come last, so that a peer on a live channel never appears to be ahead."""
+    running = proposal.running
+    steps = {step.id: step for step in select_releases(proposal.former_steps)}
+    nodes = [copy.node for copy in copies if copy.volume != "empty"]
+    node_ids = [node.id for node in nodes if not node.managed or _is_running(running, steps[node.id])]
+    orderer_ids = tuple(node_id for node_id in node_ids if find_loss_pattern(steps[node_id]))
+    other_ids = tuple(node_id for node_id in node_ids if node_id not in orderer_ids)
+    plan = replace(proposal.plan, steps=proposal.former_steps)
+    readings: NodeReadings = {}
+    for group in filter(None, (other_ids, orderer_ids)):
+        readings = {**readings, **running.answer(NewestBlocks(group, proposal.network, plan))}
+    return readings
+
+
+def _list_voting_services(
+    proposal: Proposal, facts: PermanentFacts, copies: Sequence[LedgerCopy], *, can_query: bool
+) -> list[Service]:
+    """Return each channel's voters as the ledger lists them, or as they were last recorded if it does not respond."""
+    if can_query:
+        with contextlib.suppress(NoAnswer):
+            former_plan = replace(proposal.plan, steps=proposal.former_steps)
+            facts = replace(facts, listed=find_ledger_lists(proposal.running, facts, former_plan))
+    nodes = {(copy.node.organization, copy.node.release): copy.node for copy in copies}
+    empty = {(copy.node.organization, copy.node.release) for copy in copies if copy.volume == "empty"}
+    never_started = empty.difference(list_nodes(facts.deployed))
+    services = []
+    for membership in list_memberships(facts):
+        if membership.is_interim:
+            continue
+        voters = []
+        for member in (*membership.members, *membership.removed):
+            if member.node not in never_started:
+                outsider = LedgerNode(member.organization, "", "", member.release, membership.role, managed=False)
+                voters.append(nodes.get(member.node, outsider))
+        quorum = NodeQuorum(membership.count_needed(len(voters)) or membership.needed, tuple(voters))
+        services.append(Service("consensus", membership.service, quorum, membership.subject))
+    return services
+
+
+def _plan_transfers(
+    proposal: Proposal,
+    services: Sequence[Service],
+    copies: Sequence[LedgerCopy],
+    steps: Mapping[LedgerNode, ReleaseStep],
+) -> tuple[ChainTransfer, ...]:
+    """Plan the copying between volumes for the voters that cannot catch up over the network."""
+    voters = {node for service in services for node in service.quorum.list_nodes()}
+    targets = [steps[copy.node] for copy in copies if copy.is_returning and copy.node in voters]
+    if any(service.channel for service in services):
+        return plan_transfers(proposal.running, proposal.network, targets)
+    if len(voters) != 1:
+        return ()
+    stopped = [copy.node for copy in copies if copy.node.managed and copy.state != "running"]
+    sources = [steps[node] for node in stopped if node not in voters]
+    return plan_transfers(proposal.running, proposal.network, targets, sources)
+
+
+def _is_on_channel(facts: PermanentFacts, service: Service, node: LedgerNode) -> bool:
+    metrics = platform(facts.applied.platform.type).checks().node_metrics(facts.applied) if service.channel else None
+    return metrics is None or service.channel in metrics.list_channels(node)
+
+
+def _add_block(
+    proposal: Proposal,
+    channel: str,
+    readings: NodeReadings,
+    transfers: Sequence[ChainTransfer],
+    copy: LedgerCopy,
+    step: ReleaseStep,
+) -> LedgerCopy:
+    """Add the newest block that a node reports, or that its files will have when it starts."""
+    running = proposal.running
+    figures = readings.get(step.id, {}).get(channel)
+    if figures is not None:
+        return replace(copy, state="running", block=figures.height, has_leader=figures.has_leader)
+    if step.id in readings and copy.volume == "replaced":
+        return replace(copy, volume="empty", block=0, needs_join=True)
+    if copy.state == "running":
+        return copy
+    positions = predict_positions(running, step, transfers)
+    if positions is not None and channel in positions:
+        volume = "restored" if copy.volume == "empty" else copy.volume
+        if not positions[channel].height and volume == "restored":  # an interrupted transfer has left partial files
+            return replace(copy, volume="empty", block=0)
+        return replace(copy, volume=volume, block=max(positions[channel].height - 1, 0), position=positions[channel])
+    if positions is not None or copy.volume == "empty":
+        return replace(copy, block=0, position=(), needs_join=True)
+    joins = [join for join in _list_joins(proposal, step) if join.release == channel and copy.volume == "replaced"]
+    if any(_is_join_lost(running, join, step) for join in joins):
+        return replace(copy, volume="empty", block=0, needs_join=True)
+    return copy
+
+
+def _list_outsiders(facts: PermanentFacts, service: Service) -> list[LedgerCopy]:
+    """Return the partners, and the voters that only the ledger lists. None of them can be queried."""
+    reader = platform(facts.applied.platform.type).checks().heights
+    names = reader.list_partners(facts.applied, service.channel) if reader else ()
+    partners = [LedgerNode(name, "", "", name, PARTNER, managed=False) for name in names]
+    unlisted = [node for node in service.quorum.list_nodes() if not node.organization]
+    return [LedgerCopy(node) for node in (*unlisted, *partners)]
+
+
+def _choose_stage_size(facts: PermanentFacts) -> int:
+    """Return a size below the genesis block's quorum, which is the one that validators with empty volumes follow."""
+    if platform(facts.applied.platform.type).checks().heights is None:
+        return 0
+    sizes = [service.quorum.needed - 1 for service in list_services(facts.founding) if service.kind == "consensus"]
+    return max([1, *sizes])

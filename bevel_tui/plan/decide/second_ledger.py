@@ -1,0 +1,179 @@
+"""Turn the verdicts of `newest_block` into refusals and warnings. gate_table.toml has the ways forward."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+
+from bevel_tui.plan.decide.destructive_changes import starts_new_ledger
+from bevel_tui.plan.decide.ledger_copies import PARTNER, VoterStarts, check_voter_starts
+from bevel_tui.plan.decide.newest_block import Danger, LedgerCopy, StartVerdict
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.observed.node_roles import list_ledger_sets
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.records.effects import GENESIS, Effect, make_effect
+from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.text.shell import kubectl, quoted
+
+#: the ``--allow-destructive`` value that permits starting a node with a volume that may lack the newest data
+OLDER_VOLUME = "older-volume"
+#: the consent that accepts each danger. The others can never be accepted
+_CONSENTS: Mapping[Danger | None, str] = {
+    "empty-quorum": GENESIS,
+    "holder-ahead": OLDER_VOLUME,
+    "unknown-height": OLDER_VOLUME,
+}
+_MAX_HOLDERS = 4
+
+
+def find_voter_starts(proposal: Proposal) -> VoterStarts:
+    """Return the verdicts that apply to a command. There are none if the user has asked for a new ledger."""
+    if starts_new_ledger(proposal.effects):
+        return VoterStarts()
+    starts = check_voter_starts(proposal)
+    has_channels = any(verdict.is_raft for verdict in starts.verdicts)
+    return VoterStarts() if GENESIS in proposal.command.allowed and not has_channels else starts
+
+
+def list_new_ledgers(proposal: Proposal) -> list[Effect]:
+    """Return an effect for each channel on which the starting voters could begin a second ledger."""
+    verdicts = find_voter_starts(proposal).verdicts
+    return [_describe_danger(proposal, verdict) for verdict in verdicts if verdict.danger]
+
+
+def list_lost_channels(proposal: Proposal) -> list[Effect]:
+    """Return an effect for each channel that only peers still hold, and that would restart at its first block."""
+    verdicts = [verdict for verdict in check_voter_starts(proposal).verdicts if verdict.danger == "empty-quorum"]
+    return [_describe_danger(proposal, verdict) for verdict in verdicts if verdict.is_raft]
+
+
+def needs_deployment(node_id: str, proposal: Proposal) -> bool:
+    """Return whether starting a node on its own would bypass a refusal, a stage or the copying between volumes."""
+    starts = check_voter_starts(proposal)
+    for verdict in starts.verdicts:
+        is_returning = any(voter.node.id == node_id for voter in verdict.returning)
+        if is_returning and (verdict.danger or verdict.stages or starts.transfers):
+            return True
+    return False
+
+
+def announce_starts(starts: VoterStarts) -> list[Effect]:
+    """Return the effects that show the copying between volumes, and the dangers that the user accepted."""
+    effects = []
+    for transfer in starts.transfers:
+        effects.append(make_effect("blocks-copied", transfer.target.step.release, transfer.describe().rstrip(".")))
+    for verdict in starts.verdicts:
+        if verdict.danger:
+            sentence = (
+                f"{verdict.service.name} continues without any newer blocks of {_join_nodes(verdict.holders)}. "
+                "Their transactions, private data, revocations and removals are undone, and a node that has them "
+                "cannot follow the ledger (docs/reference/recovery.md)"
+            )
+            effects.append(make_effect(OLDER_VOLUME, verdict.service.name, sentence, "warning"))
+    return effects
+
+
+def _describe_danger(proposal: Proposal, verdict: StartVerdict) -> Effect:
+    node = verdict.returning[0].node
+    cluster = proposal.running.clusters[node.cluster]
+    consent = _CONSENTS.get(verdict.danger, "")
+    words = {
+        "context": quoted(cluster.context),
+        "kubeconfig": f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else "",
+        "remedy": _advise_on_holders(proposal, verdict),
+    }
+    return Effect(
+        action="begin-ledger",
+        code=verdict.danger or "",
+        subject=_explain_danger(verdict),
+        cluster=node.cluster,
+        namespace=node.namespace,
+        organization=node.organization,
+        consents=frozenset({consent} - {""}),
+        name=consent,
+        words=words,
+    )
+
+
+def _name_node(copy: LedgerCopy) -> str:
+    return f"partner {copy.node.release}" if copy.node.role == PARTNER else str(copy.node)
+
+
+def _join_nodes(copies: Iterable[LedgerCopy]) -> str:
+    return join_names([_name_node(copy) for copy in copies])
+
+
+def _explain_danger(verdict: StartVerdict) -> str:
+    ledger = verdict.service.name
+    voters = _join_nodes(verdict.returning)
+    if verdict.danger == "unequal-copies":
+        return f"{voters} may have different copies of {ledger}."
+    if all(voter.volume == "empty" for voter in verdict.voters):
+        start = f"{voters} would start {ledger} from block 0 with an empty volume"
+        if verdict.block:
+            start = f"{voters} would download {ledger} up to block {verdict.block}"
+    elif any(voter.block is None for voter in verdict.returning):
+        start = f"{voters} would continue {ledger} from an unknown block"
+    else:
+        start = f"{voters} would continue {ledger} from block {verdict.block}"
+    holders = [_describe_holder(holder) for holder in verdict.holders[:_MAX_HOLDERS]]
+    if len(verdict.holders) > _MAX_HOLDERS:
+        holders.append(f"{len(verdict.holders) - _MAX_HOLDERS} more may be ahead")
+    return f"{start}, but {join_names(holders)}."
+
+
+def _describe_holder(holder: LedgerCopy) -> str:
+    name = _name_node(holder)
+    if holder.block is not None:
+        return f"{name} in cluster {holder.node.cluster} has block {holder.block}"
+    if not holder.node.cluster:
+        return f"{name} may be ahead (it cannot be queried)"
+    return f"{name} may be ahead ({'it is not responding' if holder.state == 'running' else 'it is not running'})"
+
+
+def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
+    """Return the advice that depends on who holds the newer blocks."""
+    steps = {step.id: step for step in select_releases(proposal.former_steps)}
+    own = [holder for holder in verdict.holders if holder.node.managed and not holder.is_returning]
+    foreign = [holder for holder in verdict.holders if not holder.node.managed]
+    is_sole_validator = not verdict.is_raft and len(verdict.voters) == 1
+    if is_sole_validator:
+        own = own[:1]
+    commands = "".join(_format_save_commands(proposal, steps[holder.node.id]) for holder in own)
+    if verdict.danger == "peer-ahead":
+        return commands
+    advice = []
+    silent = [holder for holder in own if holder.state == "running" and holder.block is None]
+    if silent:
+        advice.append(
+            f"Deploy again when `bevel-tui status` gets a response from {_join_nodes(silent)}. You need permission for pods/portforward."
+        )
+    if own and is_sole_validator:
+        advice.append(
+            f"To keep the blocks of {_join_nodes(own)}, stop and save it. The next deployment copies them to the validator:{commands}"
+        )
+    elif own and verdict.danger == "empty-quorum":
+        advice.append(f"Orderers cannot fetch blocks from peers. Save the blocks of {_join_nodes(own)}:{commands}")
+    elif own:
+        advice.append(f"Stop and save {_join_nodes(own)}, which also reads the heights, then deploy again:{commands}")
+    if any(holder.is_returning and holder.block is None for holder in verdict.copies):
+        advice.append("Run `bevel-tui restore` again, which reads the heights of the restored volumes.")
+    if foreign:
+        advice.append(f"Ask the operators of {_join_nodes(foreign)} whether they have blocks after {verdict.block}.")
+    return "\n".join([*advice, "See docs/reference/recovery.md for the steps."])
+
+
+def _format_save_commands(proposal: Proposal, step: ReleaseStep) -> str:
+    """Return the commands that stop a node and save its volumes, each on a new line."""
+    running = proposal.running
+    cluster = running.clusters[step.cluster]
+    workloads = running.namespace(step.cluster, step.namespace).stateful_sets
+    names = [one.name for one in workloads if one.replicas and one.ref in list_ledger_sets(step)]
+    prefix = kubectl(cluster.context, step.namespace, kubeconfig=cluster.kubeconfig)
+    kubeconfig = f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else ""
+    commands = [f"{prefix} scale statefulset {name} --replicas=0" for name in names]
+    commands.append(
+        f"bevel-tui backup {proposal.network.name} --context {quoted(cluster.context)}{kubeconfig} --as {step.organization} "
+        f"--release {step.release} --volumes copy --folder saved --to PUBLIC-KEY"
+    )
+    return "".join(f"\n  {command}" for command in commands)
