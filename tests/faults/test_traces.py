@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.reachability.trace.failures import is_traceable
 from bevel_tui.records.events import CheckDone
@@ -102,14 +103,34 @@ async def test_a_probe_that_a_policy_excludes_proves_nothing(deployed):
     assert read_statuses(await check(deployed)) == ["untested", "passed", "passed"]
 
 
-@with_deployed_copy("fabric-one-cluster")
-async def test_a_changed_target_port_stops_at_the_service(deployed):
+async def change_target_port(deployed):
     site = get_site(deployed)
     service = next(KubeObject(one) for one in site.view.all("Service") if one["metadata"]["name"] == "peer0")
     ports = [{**port, "targetPort": 7999} if port["port"] == 7051 else port for port in service.spec["ports"]]
     await site.client.patch(service.ref, {"spec": {"ports": ports}})
+
+
+@with_deployed_copy("fabric-one-cluster")
+async def test_a_changed_target_port_stops_at_the_service(deployed):
+    await change_target_port(deployed)
     trace = await check(deployed)
     assert (trace.stops_at, trace.get_hop("pod").status) == ("service", "passed")
+
+
+@with_deployed_copy("fabric-one-cluster")
+async def test_a_changed_target_port_is_not_proven_by_a_broken_port_forward(deployed, monkeypatch):
+    forward_port = KubeClient.forward_port
+
+    def break_tunnel(client, namespace, pod, port, errors=None):
+        if port == 7999 and errors is not None:
+            errors.append(ApiError(403, "Forbidden", "forbidden"))
+        return forward_port(client, namespace, pod, port, errors)
+
+    await change_target_port(deployed)
+    monkeypatch.setattr(KubeClient, "forward_port", break_tunnel)
+    trace = await check(deployed)
+    assert not trace.get_hop("pod").has_passed_from("forward")
+    assert not trace.get_hop("service").list_failures("forward")
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,172 @@
+"""Run a first deployment from the command line in virtual time, and replay its journal in every format."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import html
+import io
+import json
+from dataclasses import dataclass
+from pathlib import Path
+
+import yaml
+
+from bevel_tui import locations
+from bevel_tui.cli.output import summary
+from bevel_tui.cli.output.choose_renderer import choose, results
+from bevel_tui.records.events import EVENTS, AnyEvent
+from bevel_tui.records.problem import Problem
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from bevel_tui.ui.app import BevelApp
+from bevel_tui.ui.deployment.run_screen import DeployScreen
+from bevel_tui.views.deployment.run_problems import list_run_problems
+from bevel_tui.views.deployment.run_progress import summarize_result
+from bevel_tui.views.host_table import list_check_problems
+from bevel_tui.views.report import facts, saved_runs
+from bevel_tui.views.report.stored_problems import load_problem
+from bevel_tui.views.state import RunView
+from tests.cli.output.conftest import Terminal
+from tests.sequences.shell import Shell
+from tests.ui.runs import Played
+from tests.ui.snapshot import picture, settle
+
+_EAST = {"name": "east", "context": "east", "domain": "east.example.test"}
+_WEST = {"name": "west", "context": "west", "domain": "west.example.test"}
+_ALPHA = {"name": "alpha", "cluster": "east", "besu": {"validators": 1, "members": 0}}
+_BETA = {"name": "beta", "cluster": "west", "besu": {"validators": 0, "members": 1}}
+_COMMON = {
+    "apiVersion": "bevel-tui/v1",
+    "kind": "Network",
+    "name": "first",
+    "platform": {"type": "besu"},
+    "gateway": {"type": "haproxy"},
+    "probe": {"retry": 10},
+    "clusters": [_EAST],
+    "organizations": [_ALPHA],
+}
+#: The smallest networks that the faults need, as differences from `_COMMON`.
+NETWORKS = {
+    "node": {"gateway": {"type": "none"}, "clusters": [{"name": "east", "context": "east"}]},
+    "gateway": {},
+    "external-dns": {"dns": {"mode": "external-dns"}},
+    "validators": {"organizations": [{**_ALPHA, "besu": {"validators": 4, "members": 0}}]},
+    "two-clusters": {"clusters": [_EAST, _WEST], "organizations": [_ALPHA, _BETA]},
+    "fabric": {
+        "platform": {"type": "fabric"},
+        "clusters": [_EAST, _WEST],
+        "organizations": [
+            {"name": "alpha", "cluster": "east", "fabric": {"orderers": 1, "peers": 0}},
+            {"name": "beta", "cluster": "west", "fabric": {"orderers": 0, "peers": 1}},
+        ],
+    },
+}
+
+
+@dataclass(frozen=True)
+class RecordedRun:
+    """A command's exit code and output, and the events in its journal."""
+
+    code: int
+    output: str
+    events: list[AnyEvent]
+
+
+@dataclass(frozen=True)
+class FirstUser:
+    """A user with a preset and simulated clusters."""
+
+    sandbox: RunningSandbox
+    preset: Path
+
+    @property
+    def arguments(self) -> str:
+        return f"deploy {self.preset} --kubeconfig {self.sandbox.kubeconfig}"
+
+    async def deploy(self, options="--yes", on_question=None) -> RecordedRun:
+        """Run `bevel-tui deploy`. With `on_question`, it runs on a terminal."""
+        earlier_journals = set(locations.list_journals())
+        result = await Shell(asyncio.get_running_loop()).run(f"bevel-tui {self.arguments} {options}", on_question)
+        journals = set(locations.list_journals()) - earlier_journals
+        events = [EVENTS.validate_json(line) for path in journals for line in path.read_text().splitlines()]
+        return RecordedRun(result.code, result.output, events)
+
+
+@contextlib.asynccontextmanager
+async def start_clusters(folder: Path, network: str, *faults: str):
+    """Yield a `FirstUser` for one of `NETWORKS`."""
+    document = _COMMON | NETWORKS[network]
+    preset = folder / "first.yaml"
+    preset.write_text(yaml.safe_dump(document))
+    specs = [ClusterSpec(cluster["context"]) for cluster in document["clusters"]]
+    domains = [cluster["domain"] for cluster in document["clusters"] if "domain" in cluster]
+    async with serve(specs, speed=10, state_dir=folder / "sandbox", domains=domains, faults=faults) as sandbox:
+        yield FirstUser(sandbox, preset)
+
+
+def print_run(events, output: str, *, is_terminal: bool = False) -> str:
+    """Return the standard output of `deploy -o OUTPUT` for these events."""
+    make_stream = Terminal if is_terminal else io.StringIO
+    stdout = make_stream()
+    with choose(output, colour="never", stdout=stdout, stderr=make_stream(), environ={"TERM": "xterm"}) as renderer:
+        for event in events:
+            renderer.handle(event)
+            if event.type in ("finding-raised", "run-finished"):
+                renderer.tick(event.time)
+    if output != "jsonl":
+        summary.write(results(colour="never", stdout=stdout), RunView.of(events), is_short=output != "plain")
+    return stdout.getvalue()
+
+
+def render_reports(events) -> dict[str, str]:
+    """Return the run's report in each format, rendered from its stored JSON."""
+    stored = json.loads(saved_runs.render(facts.of(RunView.of(events)), "json"))
+    return {form: saved_runs.render(stored, form) for form in saved_runs.NAMES}
+
+
+async def draw_screen(events) -> str:
+    """Return the text of the deployment screen at the end of the run."""
+    session = Played(events)
+    await session.ended()
+    app = BevelApp(DeployScreen(session))
+    async with app.run_test(size=(120, 40)) as pilot:
+        await settle(pilot)
+        return picture(app)
+
+
+def find_first_problem(events) -> Problem:
+    """Return the problem that a failed run shows first."""
+    view = RunView.of(events)
+    return [*list_run_problems(view), *list_check_problems(view.checks)][0]
+
+
+def _keep_letters(text: str) -> str:
+    """Remove what differs between the formats: line breaks, frames and escapes."""
+    return "".join(filter(str.isalnum, html.unescape(text))).lower()
+
+
+def require_proper_ending(run: RecordedRun, exit_code: int) -> None:
+    """Require the exit code, and that every format shows the result, the first cause and its trace."""
+    events = run.events
+    assert (run.code, events[-1].exit_code) == (exit_code, exit_code), run.output
+    assert [EVENTS.validate_json(line) for line in print_run(events, "jsonl").splitlines()] == events
+    summaries = {
+        "command": run.output,
+        "text": print_run(events, "text"),
+        "terminal": print_run(events, "text", is_terminal=True),
+        "plain": print_run(events, "plain"),
+    }
+    state, verdict = summarize_result(RunView.of(events), events[-1])
+    assert state == "failed"
+    for name, text in summaries.items():
+        assert _keep_letters(verdict) in _keep_letters(text), f"{name}:\n{text}"
+
+    problem = find_first_problem(events)
+    assert problem.cause and problem.remedy, run.output
+    reports = render_reports(events)
+    stored = json.loads(reports.pop("json"))
+    assert (stored["exit_code"], load_problem(stored["problems"][0])) == (exit_code, problem)
+    hops = "".join(hop.name for hop in problem.trace.hops) if problem.trace else ""
+    for name, text in {**summaries, **reports, "screen": asyncio.run(draw_screen(events))}.items():
+        for expected in (problem.cause, hops):
+            assert _keep_letters(expected) in _keep_letters(text), f"{name} does not show {expected!r}:\n{text}"

@@ -1,0 +1,170 @@
+"""A first deployment behind a closed firewall shows the broken hop, and keeps failing until the firewall is open."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shlex
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.operations.deploy.probe.failed_step_paths import list_needed_endpoints
+from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, inventory_ref
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
+from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
+from bevel_tui.sandbox.workloads.watch_cache import build_object
+from bevel_tui.views.report import page
+from tests.faults.first_runs import find_first_problem, require_proper_ending, start_clusters
+from tests.marks import repeated
+from tests.offline.attempts import guard_environment
+from tests.virtual import play
+
+pytestmark = pytest.mark.sandbox
+
+ROOT = Path(__file__).parents[2]
+#: version 0.8.0, which does not know the annotation for failed checks
+RELEASED_COMMIT = "f81754de43cb83168e35e1c710b1770546e8102e"
+
+
+async def set_pod_faults(user, cluster, **data):
+    client = user.sandbox.runtime.world.sites[cluster].client
+    await client.apply(build_object("ConfigMap", INSIDE_NAMESPACE, INSIDE, data=data))
+
+
+async def read_inventory(user):
+    return KubeObject(await user.sandbox.runtime.world.sites["east"].client.get(inventory_ref("first")))
+
+
+def test_failed_check_is_repeated_until_the_path_works(tmp_path, monkeypatch):
+    monkeypatch.setenv("TERM", "dumb")
+    questions = []
+
+    async def deploy_four_times():
+        async with start_clusters(tmp_path, "gateway") as user:
+            await set_pod_faults(user, "east", paths="*:80 refused")
+            runs = [await user.deploy()]
+            failed_inventory = await read_inventory(user)
+            assert set(failed_inventory.annotations) == {FAILED_CHECKS}
+            monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "another-machine"))
+            runs.append(await user.deploy())
+            await set_pod_faults(user, "east", paths="")
+            runs.append(await user.deploy())
+            inventory = await read_inventory(user)
+            assert (inventory.data, inventory.annotations) == (failed_inventory.data, {})
+            return [*runs, await user.deploy("", on_question=lambda: questions.append("asked"))]
+
+    runs = play(deploy_four_times())
+    assert ([run.code for run in runs], questions) == ([5, 5, 0, 0], [])
+    for run in runs[:2]:
+        assert find_first_problem(run.events).trace.stops_at == "address"
+    require_proper_ending(runs[0], 5)
+    assert {event.result.vantage for event in runs[-1].events if event.type == "check-done"} == {"here"}
+
+
+def test_failed_job_is_traced_to_the_other_cluster(tmp_path):
+    async def deploy_three_times():
+        async with start_clusters(tmp_path, "fabric") as user:
+            open_firewall = await activate_fault(user.sandbox.runtime.world, {}, "partition")
+            runs = [await user.deploy(), await user.deploy()]
+            await open_firewall()
+            return [*runs, await user.deploy()]
+
+    runs = play(deploy_three_times())
+    assert [run.code for run in runs] == [1, 1, 0]
+    for run in runs[:2]:
+        problem = find_first_problem(run.events)
+        assert (problem.trace.origin, problem.trace.cluster, problem.trace.stops_at) == ("west", "east", "address")
+        assert run.events[-1].remedy == problem.remedy
+    require_proper_ending(runs[0], 1)
+
+
+@pytest.mark.parametrize(
+    ("faults", "pod_faults", "expected"),
+    [
+        repeated((), {"names": "*.east.example.test"}, ("west", "east", "dns"), id="dns"),
+        repeated((), {"paths": "127.101.2.*:* refused"}, ("west", "west", "address"), id="hairpin"),
+        repeated(("forwarder-down:east",), {}, ("here", "east", "address"), id="load-balancer"),
+        repeated(("crash:joinchannel*",), {}, None, id="working-path"),
+    ],
+)
+def test_failed_job_blames_only_a_broken_hop(tmp_path, faults, pod_faults, expected):
+    async def deploy():
+        async with start_clusters(tmp_path, "fabric", *faults) as user:
+            await set_pod_faults(user, "west", **pod_faults)
+            return await user.deploy()
+
+    run = play(deploy())
+    trace = find_first_problem(run.events).trace
+    assert (trace and (trace.origin, trace.cluster, trace.stops_at)) == expected, run.output
+    require_proper_ending(run, 1)
+
+
+@pytest.mark.parametrize(
+    ("preset", "step", "clusters"),
+    [
+        ("corda-two-clusters", "west/manufacturer-ns/node-manufacturer-1", {"east"}),
+        ("indy-two-clusters", "east/authority-ns/university-endorser-id", {"west"}),
+        ("besu-two-clusters", "east/supplychain-bes/genesis", set()),
+    ],
+)
+def test_needed_paths_follow_from_values_or_dependencies(preset, step, clusters):
+    plan = api.plan(api.load(preset))
+    assert {endpoint.cluster for endpoint in list_needed_endpoints(plan.steps, plan.step(step))} == clusters
+
+
+@pytest.mark.repeated
+def test_forbidden_probe_neither_fails_the_run_nor_clears_the_mark(tmp_path):
+    def forbid_jobs(request):
+        if request.method == "POST" and request.path.endswith("/jobs"):
+            raise ApiRefusal(403, "forbidden", reason="Forbidden")
+
+    async def deploy():
+        async with start_clusters(tmp_path, "gateway") as user:
+            await set_pod_faults(user, "east", paths="*:80 refused")
+            await user.deploy()
+            user.sandbox.clusters["east"].faults.append(forbid_jobs)
+            assert (await user.deploy()).code == 0
+            assert FAILED_CHECKS in (await read_inventory(user)).annotations
+
+    play(deploy())
+
+
+@pytest.mark.usefixtures("expects_bug")
+def test_bug_in_a_report_does_not_change_the_result(tmp_path, monkeypatch):
+    monkeypatch.setattr(page, "render", lambda report: report["no such field"])
+
+    async def deploy():
+        async with start_clusters(tmp_path, "node", "expired") as user:
+            return await user.deploy()
+
+    run = play(deploy())
+    assert run.code == 3
+    assert "warning: The report could not be created." in run.output
+
+
+@pytest.mark.repeated
+@pytest.mark.skipif(not (ROOT / ".git").exists(), reason="needs the project's Git history")
+def test_released_version_deploys_a_network_whose_checks_failed(tmp_path):
+    command = ["git", "-C", ROOT, "archive", RELEASED_COMMIT, "bevel_tui", "presets"]
+    archive = subprocess.run(command, capture_output=True, check=False)
+    if archive.returncode:
+        pytest.skip("this clone does not have version 0.8.0")
+    subprocess.run(["tar", "-x", "-C", tmp_path], input=archive.stdout, check=True)
+
+    async def deploy(user, source):
+        command = [sys.executable, "-m", "bevel_tui", *shlex.split(user.arguments), "--yes"]
+        process = await asyncio.create_subprocess_exec(*command, cwd=source, env=os.environ | guard_environment(source))
+        return await process.wait()
+
+    async def alternate_versions():
+        async with start_clusters(tmp_path, "gateway") as user:
+            await set_pod_faults(user, "east", paths="*:80 refused")
+            return [await deploy(user, source) for source in (ROOT, tmp_path, ROOT)]
+
+    assert asyncio.run(alternate_versions()) == [5, 0, 5]
