@@ -11,7 +11,7 @@ name: fabric-laptop
 platform:
   type: fabric
   channels:
-    - name: allchannel   # without `participants`, every organization that has peers joins
+    - name: mychannel    # without `participants`, every organization that has peers joins
       batch: {timeout: 500ms, max_messages: 500}
 
 gateway:

@@ -8,6 +8,7 @@ from bevel_tui.api.evidence import examine_clusters
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.survey.doctor import check_kubeconfigs
 from bevel_tui.diagnosis.preflight.access import RENEW_CERTIFICATE, TRUST_SERVER
+from bevel_tui.diagnosis.preflight.load_balancer import OMIT_GATEWAY
 from bevel_tui.diagnosis.rules.api_access import report_missing_access
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
@@ -40,7 +41,8 @@ async def test_a_default_k3s_is_refused_until_traefik_is_removed(tmp_path):
     ):
         (problem,) = (await survey(sandbox))["east"].problems
         *_, finished = [event async for event in api.deploy(network, make_options(sandbox))]
-        assert (finished.code, finished.remedy) == ("not-admitted", problem.remedy)
+        # Unlike the survey, a deployment knows that the network has only one cluster.
+        assert (finished.code, finished.remedy) == ("not-admitted", f"{problem.remedy} {OMIT_GATEWAY}")
         assert await client.get(ObjectRef("v1", "Namespace", "bevel-tui")) is None
 
         await client.delete(ObjectRef("v1", "Service", "traefik", "kube-system"))
