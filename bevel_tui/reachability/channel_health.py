@@ -67,16 +67,37 @@ class ChannelHealth:
         return BlockLag(_count_gap(node, front), front, node.since > 0 if node.block_age is None else node.peers == 0)
 
     def find_fork(self, peer: LedgerMetrics) -> tuple[int, str] | None:
-        """Return the number and the majority's hash of the latest block on which a peer differs from the majority.
+        """Return the latest final block on which a peer is not in the majority, and the other nodes' usual hash.
 
-        Return None if there is no such block.
+        Return None if there is no such block. In a tie, this applies to both sides.
         """
         for number, own_hash in sorted(peer.hashes.items(), reverse=True):
-            hash_counts = Counter(other.hashes[number] for other in self.peers if number in other.hashes)
-            usual_hash, count = hash_counts.most_common(1)[0]
-            if count > hash_counts[own_hash]:
-                return number, usual_hash
+            hash_counts = Counter(other.hashes[number] for other in self.peers if other.hashes.get(number))
+            for other_hash, count in hash_counts.most_common(2) if own_hash else ():
+                if other_hash != own_hash and count >= hash_counts[own_hash]:
+                    return number, other_hash
         return None
+
+    def find_voter_behind(self, peer: LedgerMetrics) -> LedgerMetrics | None:
+        """Return the newest voter if even that reported fewer blocks than a peer, regardless of when it was read.
+
+        Followers may lag, so this needs the height of the leader or of every voter.
+        """
+        voters = [voter for voter in self.voters if voter.height is not None]
+        is_conclusive = any(voter.is_leader for voter in voters) or 0 < self.count_voters()[1] <= len(voters)
+        if not is_conclusive or peer.has_leader is not None:
+            return None
+        newest = max(voters, key=lambda voter: (voter.height, voter.is_leader))
+        return newest if (peer.height or 0) > (newest.height or 0) else None
+
+    def find_outrun_voter(self, peer: LedgerMetrics) -> LedgerMetrics | None:
+        """Like `find_voter_behind`, but only if the times of the readings cannot explain the gap."""
+        voter = self.find_voter_behind(peer)
+        if voter is None:
+            return None
+        head_start = voter.asked - (peer.asked - peer.since)
+        is_huge = (peer.height or 0) - (voter.height or 0) > _HUGE
+        return voter if head_start >= STUCK or (is_huge and head_start > -_SIMULTANEOUS_SECONDS) else None
 
     def list_split_organization(self, peer: LedgerMetrics) -> list[LedgerMetrics]:
         """Return the peers of `peer`'s organization if `peer` is not connected to all of them, or else an empty list.

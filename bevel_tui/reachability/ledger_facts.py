@@ -12,6 +12,8 @@ from bevel_tui.records.snapshot import LedgerMetrics
 
 #: a blank node identity, for callers that already know which node a reading belongs to
 UNNAMED = LedgerMetrics("", "", "")
+#: how many hex digits of a block's hash are kept. The hash of a block that is not final yet is left empty
+HASH_DIGITS = 16
 #: facts with the start of a node's public key, and the same for its peers (in the result of ``ledger-peers``)
 NODE = "node"
 PEERS = "peers"

@@ -94,6 +94,8 @@ def test_each_log_code_has_an_example_line() -> None:
     others = {
         "FAB-MSP",
         "FAB-RAFT",
+        "FAB-COPIES",
+        "FAB-FORK",
         "VLT-TLS",
         "POD-IMG-ARCH",
         "CERT-UNKNOWN",

@@ -45,6 +45,10 @@ def test_a_node_with_blocks_of_its_own_is_named() -> None:
     assert "x100" in found[0].evidence[0]
 
 
+def test_two_nodes_that_disagree_are_both_named() -> None:
+    assert told(node("a", 100), node("b", 100, fork=97)) == [(name, "failed", "ledger-fork") for name in "ab"]
+
+
 def test_nodes_of_another_genesis_are_left_to_the_other_check() -> None:
     assert told(node("a", 100), node("b", 100), node("c", 3, genesis="0x2")) == ["ok"]
 

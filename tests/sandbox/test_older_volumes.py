@@ -1,5 +1,9 @@
 """Nodes that start from older volumes fail as real ones do, and the diagnosis says why."""
 
+import pytest
+
+from bevel_tui import api
+from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.deployed import with_deployed_copy
@@ -9,6 +13,11 @@ from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_b
 def list_heights(world, nodes) -> list[int]:
     disks = world.ledger(Ledgers).disks
     return [disks[node.site.name, node.volume].copies["allchannel"].height for node in nodes]
+
+
+async def list_causes(deployed) -> list[str]:
+    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
+    return list(dict.fromkeys(root.code for root in diagnose(snapshot).roots if root.severity == "error"))
 
 
 @with_deployed_copy("fabric-two-clusters")
@@ -23,6 +32,7 @@ async def test_unequal_orderer_copies_crash_until_all_have_the_newest(deployed):
 
     await restart_from(world, orderers, archives)
     assert [orderer.count_restarts() > 1 for orderer in orderers] == [True, True, False]
+    assert await list_causes(deployed) == ["FAB-COPIES"]
 
     await restart_from(world, orderers, [archives[-1]] * 3)
     write_blocks(world, 1)
@@ -59,18 +69,20 @@ async def test_orderers_behind_the_peers_fork_the_channel(deployed):
     assert list_heights(world, orderers) == [saved_height] * 3
     assert list_heights(world, peers) == [saved_height + 2] * 3, "the restored peer catches up through gossip"
     assert channel.batch["timeout"] == "500ms"
+    assert await list_causes(deployed) == ["LEDGER-AHEAD"]
 
     write_blocks(world, 2)
     await world.clock.sleep(30)
     assert not any(peer.count_restarts() for peer in peers)
+    assert await list_causes(deployed) == ["LEDGER-FORK"]
 
     write_blocks(world, 1)
     await world.clock.sleep(30)
     assert all(peer.count_restarts() > 1 for peer in peers)
+    assert await list_causes(deployed) == ["FAB-FORK"]
 
 
-@with_deployed_copy("besu-two-clusters")
-async def test_restored_validators_fork_from_a_member_that_is_ahead(deployed):
+async def restore_validators_behind_a_member(deployed):
     world = deployed.sandbox.runtime.world
     ledger = world.ledger(Ledger)
     validators = find_nodes(world, "validator")
@@ -81,5 +93,18 @@ async def test_restored_validators_fork_from_a_member_that_is_ahead(deployed):
     await scale(world, members, 0)
     await restart_from(world, validators, archives)
     await scale(world, members, 1)
+    await world.clock.sleep(120)
     assert len({ledger.block_hash(node, saved_height) for node in ledger.nodes()}) == 1
     assert len({ledger.block_hash(node, saved_height + 2) for node in ledger.nodes()}) == 2
+    assert await list_causes(deployed) == ["LEDGER-FORK"]
+
+
+@with_deployed_copy("besu-two-clusters")
+async def test_restored_besu_validators_fork_from_a_member_that_is_ahead(deployed):
+    await restore_validators_behind_a_member(deployed)
+
+
+@pytest.mark.repeated
+@with_deployed_copy("quorum-two-clusters")
+async def test_restored_goquorum_validators_fork_from_a_member_that_is_ahead(deployed):
+    await restore_validators_behind_a_member(deployed)

@@ -21,6 +21,7 @@ from typing import NamedTuple
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.block_hashes import add_block_hashes
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.partitions import list_suspect_pools
 from bevel_tui.diagnosis.health.request_errors import SUSPECT_ERROR_COUNT, is_frequent
@@ -152,11 +153,12 @@ async def query_nodes(
     """Query every node process in a network's running pods. `clients` is keyed by the snapshot's cluster names.
 
     Counters are compared with those in `earlier`. If `relays` is false, the results of relayed reads in `earlier` are
-    reused instead of being repeated, because every such read shows up in the logs of both nodes.
+    reused instead of being repeated, because every such read shows up in the logs of both nodes. Block hashes are then
+    not read either.
     """
     querier = _NodeQuerier.create(network, clients, earlier)
     if querier is None:
-        return NO_ANSWERS
+        return NodeAnswers((), await add_block_hashes(snapshot, network, clients, ())) if relays else earlier
     states = querier.list_states(snapshot)
     starts = {_identify_start(state) for state in states}
     reused = [] if relays else [one for one in earlier.answers if one.partner and _identify_answer(one) in starts]
@@ -167,7 +169,12 @@ async def query_nodes(
         adjusted = [_discount_timeout(answer, slow) for answer in answers]
         if adjusted == answers:
             break
-    return NodeAnswers((*reused, *adjusted), tuple(chain(*querier.figures.values())))
+    await querier.poll_voters_behind(states)
+    silent = {(one.organization, one.node) for one in answers if one.state == "silent" and not one.partner}
+    figures = tuple(chain(*querier.figures.values()))
+    if relays:
+        figures = await add_block_hashes(snapshot, network, clients, figures, silent)
+    return NodeAnswers((*reused, *adjusted), figures)
 
 
 async def recount_requests(
@@ -482,6 +489,20 @@ class _NodeQuerier:
         elif longest_wait is not None and longest_wait <= self.seconds:
             pools = list_suspect_pools(states)
             await gather_or_stop(*(self._poll(state, longest_wait, lambda one: one.waited) for state in pools))
+
+    async def poll_voters_behind(self, states: Sequence[NodeState]) -> None:
+        """Read the voters again while they seem to be behind a peer, which may only have been read after them."""
+        voters = [state for state in states if any(one.voters for one in self.figures.get(state.node.id, ()))]
+        deadline = time.time() + STUCK
+        asked = 0.0
+        while asked < deadline and self._has_voters_behind():
+            await asyncio.sleep(_POLL_INTERVAL if asked else 0.0)
+            asked = time.time()
+            await gather_all(map(self.read_metrics, voters))
+
+    def _has_voters_behind(self) -> bool:
+        channels = evaluate_channels(chain(*self.figures.values())).values()
+        return any(channel.find_voter_behind(peer) for channel in channels for peer in channel.peers)
 
     async def _poll(self, state: NodeState, seconds: float, read_duration: Callable[[LedgerMetrics], float]) -> None:
         """Poll a node until the duration returned by `read_duration` resets, or for about `seconds`."""

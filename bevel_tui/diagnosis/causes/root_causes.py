@@ -47,6 +47,8 @@ SEVERITY_ORDER = {"error": 0, "warning": 1, "info": 2}
 #: codes about a whole network, and codes about a broken link on a node whose objects are all healthy
 _NETWORK_CODES = frozenset({PARTITION, ROUNDS, OUTAGE})
 _LINK_CODES = frozenset({"LEDGER-ISOLATED", "LEDGER-CHANNEL", "LEDGER-VOTE", "LEDGER-REQUESTS"})
+#: problems in the nodes' stored blocks, which no object explains
+_DIVERGENCE_CODES = frozenset({"LEDGER-AHEAD", "LEDGER-FORK"})
 #: high resource usage, which is only blamed for a symptom that has no other cause
 _SHORTAGES = frozenset({AT_LIMIT, BUSY_MACHINE})
 #: how a hung process shows up in Kubernetes and in the pod's own log
@@ -238,6 +240,7 @@ class _CauseSearch:
         elif finding.code not in {
             *MANUAL_CHANGE_CODES,
             *_NETWORK_CODES,
+            *_DIVERGENCE_CODES,
             "EXPOSED",
         } and not is_pod_unreachable_from_gateway(finding):
             yield from self._search(finding, is_last_resort=False)

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import ClusterItem, locate
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.diagnosis.health.model import BrokenLink, Health
+from bevel_tui.diagnosis.health.model import VOTER_ROLES, BrokenLink, Health
 from bevel_tui.diagnosis.health.paths import list_gateway_pods
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
@@ -18,7 +18,6 @@ from bevel_tui.records.checks import split_target
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
-_VOTER_ROLES = frozenset({"validator", "orderer"})
 _LAG_CODES = frozenset({"ledger-behind", "ledger-few-peers"})
 
 
@@ -64,7 +63,7 @@ def list_path_nodes(health: Health) -> list[NodeState]:
     """
     states = [*health.failed_nodes]
     if health.stopped and not health.failed_nodes:
-        states += (state for state in health.nodes if state.node.role in _VOTER_ROLES)
+        states += (state for state in health.nodes if state.node.role in VOTER_ROLES)
     for broken in sort_links(health):
         states += (broken.state, *broken.far_ends)
     separated = {name for pair in (*health.cuts, *health.unreached) for name in pair}

@@ -26,12 +26,15 @@ Answer = Literal["yes", "no", "unknown"]
 #: - ``blocks``: the node is not receiving new blocks.
 #: - ``download``: the node is still syncing old blocks, which needs no repair.
 #: - ``vote``: a voter follows the others but does not vote.
+#: - ``ahead``: the node has blocks that the orderers have lost.
+#: - ``fork``: the node has other blocks than the voters.
 Link = Literal[
     "name", "load balancer", "gateway", "route", "Service", "pod", "program",
-    "requests", "chaincode", "channel", "peers", "blocks", "download", "vote",
+    "requests", "chaincode", "channel", "peers", "blocks", "download", "vote", "ahead", "fork",
 ]  # fmt: skip
 #: links that, when broken, keep a running node from counting towards a service's quorum
-DISABLING = frozenset[Link]({"chaincode", "channel", "vote", "peers"})
+DISABLING = frozenset[Link]({"chaincode", "channel", "vote", "peers", "ahead", "fork"})
+VOTER_ROLES = frozenset({"validator", "orderer"})
 #: describes a node that responds on a forwarded port but not through its gateway
 UNREACHED_POD = "is responding, but its gateway cannot connect to it"
 #: minimum number of transactions behind a nonce gap that is worth a note; a few always arrive out of order
@@ -222,11 +225,11 @@ class Health:
         )
 
     def list_similar_links(self, broken: BrokenLink) -> list[BrokenLink]:
-        """Return the links, including `broken`, at which client requests fail in the same way.
+        """Return the links, including `broken`, at which client requests fail or nodes diverge in the same way.
 
         These links are reported together in one finding.
         """
-        if broken.link != "requests":
+        if broken.link not in {"requests", "ahead", "fork"}:
             return [broken]
         end = (broken.link, broken.step, broken.is_unconfirmed, broken.is_refusal)
         return [one for one in self.broken_links if (one.link, one.step, one.is_unconfirmed, one.is_refusal) == end]

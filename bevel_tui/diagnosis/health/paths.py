@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from itertools import product
 
+from bevel_tui.diagnosis.health.forks import find_diverged_nodes
 from bevel_tui.diagnosis.health.joined_chain import find_chain_link
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, Link, describe_failures
 from bevel_tui.diagnosis.health.request_errors import RequestEvaluator
 from bevel_tui.diagnosis.object_fields import find_service_pods
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot
@@ -50,7 +53,9 @@ class PathEvaluator:
         self._network = network
         self._shape = shape
         self._states = health.nodes
-        self._channels = health.channels
+        # a different genesis block explains different hashes
+        self._diverged = {} if list_other_ledgers(snapshot) else find_diverged_nodes(snapshot, network, health)
+        self._channels = _exclude_nodes(health.channels, self._diverged.values())
         failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in _LINKS]
         failures = [check for check in failures if check.code != _UNVERIFIED]
         self._failures = sorted(failures, key=lambda check: list(_LINKS).index(check.id))
@@ -67,6 +72,8 @@ class PathEvaluator:
             elif state.has_silent_kubelet:
                 reason = f"the state of {state.node} is unknown, because its kubelet is not reporting"
                 yield BrokenLink("pod", state, reason, is_unconfirmed=True)
+            elif state.node in self._diverged:
+                yield self._diverged[state.node]
             elif self._shape.metrics is not None and state.state != "absent":
                 link = self._find_link(state)
                 if link:
@@ -195,6 +202,15 @@ class PathEvaluator:
             if pods and not any(pod.is_ready for pod in pods):
                 return BrokenLink("gateway", state, f"the gateway in {endpoint.cluster} is down", host=endpoint.host)
         return None
+
+
+def _exclude_nodes(channels: Mapping[str, ChannelHealth], diverged: Iterable[BrokenLink]) -> dict[str, ChannelHealth]:
+    """Return the channels without the peers on another branch, whose blocks no other node is missing."""
+    excluded = {link.state.find_figures(channel) for link in diverged for channel in link.channels}
+    remaining = {}
+    for name, channel in channels.items():
+        remaining[name] = replace(channel, peers=tuple(peer for peer in channel.peers if peer not in excluded))
+    return remaining
 
 
 def list_ledger_failures(snapshot: Snapshot, state: NodeState) -> list[CheckResult]:

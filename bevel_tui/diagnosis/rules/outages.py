@@ -57,12 +57,24 @@ _REJOIN_MANUALLY = "Read the node's log. If the node was removed from the channe
 _RESTORE_KEY = (
     "The ledger does not recognize the node's key. Restore the node's Secret from a backup, and restart its pod."
 )
+_STOP_ORDERERS = (
+    "Stop all clients and the orderers now: new blocks fork the channel, and orderers cannot fetch blocks from peers. "
+    "If you have newer orderer volumes, restore those. Otherwise, list the transactions that only the peers have, save "
+    "the peers' volumes, and restore copies that are no newer than the orderers'. See docs/reference/recovery.md."
+)
+_SAVE_BRANCHES = (
+    "Stop all clients and the nodes that produce blocks. Either branch may have the only copy of confirmed transactions, "
+    "so back up all volumes (bevel-tui backup --volumes copy). Then choose a branch, and restore the nodes on the other "
+    "one from copies made before the fork. See docs/reference/recovery.md."
+)
 #: for each kind of broken link: the finding code, the remedy and the bevel-tui subcommand to suggest
 _LINK_REMEDIES = {
     "requests": ("LEDGER-REQUESTS", "Read the node's log for the error. To send a test transaction, run:", "check --transaction"),
     "chaincode": ("LEDGER-REQUESTS", f"{CHECK_CHAINCODE} To query each chaincode, run:", "check"),
     "channel": ("LEDGER-CHANNEL", "The node has lost its volume or failed to join. Deploy again to rejoin the channel:", "deploy"),
     "vote": ("LEDGER-VOTE", f"{_RESTORE_KEY} To see what a deployment would change, run:", "plan --diff"),
+    "ahead": ("LEDGER-AHEAD", _STOP_ORDERERS, ""),
+    "fork": ("LEDGER-FORK", _SAVE_BRANCHES, ""),
     "blocks": ("LEDGER-BEHIND", f"Check whether the pod can connect to the nodes that produce blocks. {_SUGGEST_CHECK}", "check"),
     "download": ("LEDGER-BEHIND", "Wait for the node to catch up. If its block height does not increase, read its log.", ""),
 }  # fmt: skip
@@ -123,7 +135,7 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
     for broken in health.broken_links:
         state = broken.state
         check = broken.check
-        if broken.link == "requests" and (are_requests_explained or health.list_similar_links(broken)[0] is not broken):
+        if (broken.link == "requests" and are_requests_explained) or health.list_similar_links(broken)[0] is not broken:
             continue
         if state.is_only_unready and state.node.organization in health.blocked:
             yield _report_lost_readiness(snapshot, state)
@@ -223,7 +235,7 @@ def _is_unreachable_from_gateway(snapshot: Snapshot, state: NodeState, check_cod
 def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, broken: BrokenLink) -> Finding:
     state = broken.state
     code, remedy, subcommand = _LINK_REMEDIES[broken.link]
-    clause = broken.reason if code == "LEDGER-REQUESTS" else f"Node {broken.reason}"
+    clause = broken.reason if code in {"LEDGER-REQUESTS", "LEDGER-AHEAD", "LEDGER-FORK"} else f"Node {broken.reason}"
     if broken.is_refusal or broken.step in {"ordering", "commit"}:
         remedy, subcommand = _STEP_REMEDIES.get(broken.step, (remedy, subcommand))
     elif broken.link == "channel" and state.find_figures(
@@ -236,14 +248,16 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     elif broken.link == "blocks" and _is_connected_across_clusters(health, state):
         remedy = f"{CHECK_MTU} {_SUGGEST_CHECK}"
     others = [link.state for link in health.list_similar_links(broken)[1:]]
-    if others:
+    if others and code == "LEDGER-REQUESTS":
         clause += f" (also at {join_node_names(others)})"
+    elif others:
+        clause += f". This also affects {join_node_names(others)}"
     error = _find_request_error(snapshot, broken)
     if error:
         clause = f"{clause}: {error.rstrip('.')}"
         remedy = f"{find_remedy(error)} {remedy}".lstrip()
     command = bevel_tui_command(network.name, subcommand) if subcommand else None
-    evidence = [broken.error, *_list_node_evidence([state])]
+    evidence = [broken.error, *_list_node_evidence([state] if code == "LEDGER-REQUESTS" else [state, *others])]
     finding = _report_at(state, code, state.node.release, clause, remedy, command, evidence)
     finding = finding.with_facts(replace(finding.facts, quotation=f"{finding.facts.quotation} {error}".strip()))
     if broken.link == "blocks" and state.node.organization in health.blocked:

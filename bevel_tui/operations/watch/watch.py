@@ -617,6 +617,10 @@ def _add_metrics(snapshot: Snapshot, metrics: tuple[LedgerMetrics, ...]) -> tupl
                     genesis=checked.genesis,
                     since=checked.since,
                 )
+    for figures in (one for one in metrics if one.hashes):  # nodes without a metrics page still report hashes
+        key = (figures.network, figures.organization, figures.node, figures.channel)
+        if not figures.channel and figures.block_age is None:
+            by_node[key] = replace(by_node.get(key, figures), hashes=figures.hashes)
     return tuple(by_node.values())
 
 

@@ -19,7 +19,9 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.peer_lists import PeerListDrift
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
+    from bevel_tui.platforms.common.quorums import LedgerNode
     from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
+    from bevel_tui.reachability.protocols.streams import Target
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
     from bevel_tui.records.effects import Effect
     from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
@@ -39,6 +41,7 @@ Part = Literal[
     "members",
     "member_reader",
     "peer_reader",
+    "hash_reader",
     "peer_lists",
     "history",
     "early_starts",
@@ -202,6 +205,37 @@ class PeerReader(Protocol):
 
     async def read_peer_keys(self, network: Network, access: ContractAccess) -> Collection[str] | None:
         """Return the keys that this operator's nodes have or are connected to, or None if no node reports them."""
+        ...
+
+
+class HashReader(Protocol):
+    """The `hash_reader` module, which reads block hashes from a node's forwarded port, to detect forks.
+
+    Its coroutines raise ProbeError or OSError, or KeyError or ValueError for an unusable Secret or response.
+    """
+
+    #: the port to forward, by role
+    PORTS: Mapping[str, int]
+    #: the name of the Secret with the node's identity, with a ``{release}`` placeholder; empty if none is needed
+    SECRET: str
+
+    def count_unconfirmed(self, network: Network) -> int:
+        """Return how many of the newest blocks are not final yet."""
+        ...
+
+    async def read_height(self, target: Target) -> int | None:
+        """Return the number of a node's latest block. This is only called on platforms without metrics."""
+        ...
+
+    async def read_hashes(
+        self,
+        network: Network,
+        node: LedgerNode,
+        secret: Mapping[str, bytes],
+        target: Target,
+        blocks: Sequence[tuple[str, int]],
+    ) -> dict[tuple[str, int], str]:
+        """Return the hashes in hex by (channel, number), omitting the blocks that the node doesn't return."""
         ...
 
 

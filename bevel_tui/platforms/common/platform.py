@@ -27,6 +27,7 @@ if TYPE_CHECKING:
         Contracts,
         EarlyRule,
         EarlyStarts,
+        HashReader,
         History,
         InBevelYaml,
         LedgerChecks,
@@ -299,6 +300,10 @@ class Platform(PlatformNaming):
     def peer_reader(self) -> PeerReader | None:
         """Return the module that reads the keys of the nodes' peers, or None if the platform has none."""
         return cast("PeerReader | None", self._load_optional("peer_reader"))
+
+    def hash_reader(self) -> HashReader | None:
+        """Return the module that reads block hashes from nodes, or None if the platform has none."""
+        return cast("HashReader | None", self._load_optional("hash_reader"))
 
     def connection(self) -> Connection | None:
         """Return the `connection` module, if the platform has one."""

@@ -19,11 +19,12 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple
 
+from bevel_tui.platforms.ethereum.block_hashes import CLIQUE_DEPTH
 from bevel_tui.platforms.ethereum.signing import decode_validators
 from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.ledger_agreement import list_protocol_results
-from bevel_tui.reachability.ledger_facts import NODE, PEERS, UNNAMED, write_chain_facts
+from bevel_tui.reachability.ledger_facts import HASH_DIGITS, NODE, PEERS, UNNAMED, write_chain_facts
 from bevel_tui.reachability.protocols.http import as_json, http, quote_response, raise_for_gateway_error
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
@@ -148,6 +149,8 @@ TRANSACTION_SIZE = 4096
 #: how many of the latest blocks to request hashes for. Older blocks at multiples of `_STEPS` are requested too
 _NEWEST = 8
 _STEPS = (16, 64, 256)
+#: QBFT and IBFT put a constant of their own in this header field
+_CLIQUE_MIX_HASH = "0x" + "0" * 64
 
 
 class _RpcNode(NamedTuple):
@@ -224,7 +227,9 @@ async def _read_recent_blocks(node: _RpcNode, newest: int) -> dict[str, str]:
     blocks = {int(answer["result"]["number"], 16): answer["result"] for answer in answers if answer.get("result")}
     times = sorted(int(block["timestamp"], 16) for number, block in blocks.items() if number > newest - _NEWEST)
     age = current_time - max(times)
-    hashes = {number: block["hash"][2:18] for number, block in blocks.items()}
+    hashes = {number: block["hash"][2:][:HASH_DIGITS] for number, block in blocks.items()}
+    if blocks[max(blocks)].get("mixHash") == _CLIQUE_MIX_HASH:
+        hashes |= {number: "" for number in blocks if number > newest - CLIQUE_DEPTH}
     interval = max((late - early for early, late in pairwise(times)), default=0)
     # skip this request and its slow imports as long as the chain is on schedule
     is_unlisted = age > interval + LATENESS and await _is_unlisted(node, blocks[max(blocks)].get("extraData", ""))

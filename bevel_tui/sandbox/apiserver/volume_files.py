@@ -11,6 +11,30 @@ import tarfile
 from collections.abc import Callable, Mapping
 
 
+def pack_files(files: Mapping[str, bytes]) -> bytes:
+    """Return a gzipped tar archive. The same files always give the same bytes."""
+    packed = io.BytesIO()
+    with tarfile.open(fileobj=packed, mode="w") as archive:
+        for path, content in files.items():
+            entry = tarfile.TarInfo(path)
+            entry.size = len(content)
+            archive.addfile(entry, io.BytesIO(content))
+    return gzip.compress(packed.getvalue(), mtime=0)
+
+
+def unpack_files(archive: bytes) -> dict[str, bytes]:
+    """Return the regular files in a gzipped tar archive by relative path. Raise ValueError if it is invalid."""
+    files = {}
+    try:
+        with tarfile.open(fileobj=io.BytesIO(archive), mode="r:gz") as entries:
+            for entry in entries:
+                if entry.isfile() and (content := entries.extractfile(entry)):
+                    files[entry.name.removeprefix("./")] = content.read()
+    except (tarfile.TarError, EOFError, OSError) as error:
+        raise ValueError(str(error)) from None
+    return files
+
+
 class VolumeFiles:
     """The contents of volumes, by volume name. A new volume has one file, ``ledger``, which contains that name."""
 
@@ -19,26 +43,12 @@ class VolumeFiles:
         self._generators: dict[str, Callable[[], Mapping[str, bytes]]] = {}
 
     def read(self, volume: str) -> bytes:
-        """Return a volume's contents as a gzipped tar archive. The same files always give the same bytes."""
-        packed = io.BytesIO()
-        with tarfile.open(fileobj=packed, mode="w") as archive:
-            for path, content in self.read_files(volume).items():
-                entry = tarfile.TarInfo(path)
-                entry.size = len(content)
-                archive.addfile(entry, io.BytesIO(content))
-        return gzip.compress(packed.getvalue(), mtime=0)
+        """Return a volume's contents as a gzipped tar archive."""
+        return pack_files(self.read_files(volume))
 
     def write(self, volume: str, archive: bytes) -> None:
         """Replace a volume's contents. Raise ValueError if `archive` is not a valid gzipped tar archive."""
-        files = {}
-        try:
-            with tarfile.open(fileobj=io.BytesIO(archive), mode="r:gz") as entries:
-                for entry in entries:
-                    if entry.isfile() and (content := entries.extractfile(entry)):
-                        files[entry.name.removeprefix("./")] = content.read()
-        except (tarfile.TarError, EOFError, OSError) as error:
-            raise ValueError(str(error)) from None
-        self.write_files(volume, files)
+        self.write_files(volume, unpack_files(archive))
 
     def read_files(self, volume: str) -> dict[str, bytes]:
         """Return a volume's files by relative path."""

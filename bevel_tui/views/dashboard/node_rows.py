@@ -30,6 +30,8 @@ _LINK_LABELS = {
     "blocks": "behind",
     "download": "behind",
     "vote": "no vote",
+    "ahead": "ahead",
+    "fork": "forked",
     "channel": "no channel",
     "chaincode": "no chaincode",
     "requests": "requests fail",

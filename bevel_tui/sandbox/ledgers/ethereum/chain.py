@@ -177,6 +177,8 @@ class Ledger:
         self._sent: dict[str, dict[str, SentTransaction]] = {}
         self._connections = _Connections()
         self._ready_pods: set[str] = set()
+        #: The genesis of each ready node, by pod UID. A pod's mounts are already gone when its deletion is reported.
+        self._node_pods: dict[str, str] = {}
         #: The addresses that each static peer's host resolved to when the node started, by pod UID and host.
         self._resolved: dict[str, dict[str, frozenset[str]]] = {}
         #: The enodes added with admin_addPeer, by pod UID.
@@ -197,7 +199,9 @@ class Ledger:
 
     def _reconnect(self) -> None:
         self._connections = _Connections()
-        for genesis in {node.genesis for node in self._find_connections().nodes}:
+        previous = self._node_pods
+        self._node_pods = {node.pod["metadata"]["uid"]: node.genesis for node in self._find_connections().nodes}
+        for genesis in {*previous.values(), *self._node_pods.values()}:
             self.update(genesis)
 
     def _on_pod_change(self, change: str, _kind: str, pod: Object) -> None:
@@ -206,7 +210,7 @@ class Ledger:
         if is_running == (uid in self._ready_pods):
             return
         self._ready_pods ^= {uid}
-        if any(path.endswith("/genesis.json") for path in self.world.mounted.get(uid, ())):
+        if uid in self._node_pods or any(path.endswith("/genesis.json") for path in self.world.mounted.get(uid, ())):
             self._reconnect()
         elif Pod(pod).owner.kind != "Job":  # The pod could be a gateway.
             self._connections = _Connections()
@@ -770,6 +774,8 @@ def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: b
         miner="0x" + ("0" * 40 if votes or proposer is None else proposer.address),
         transactions=contents,
     )
+    if "clique" not in config:
+        header["mixHash"] = genesis.get("mixHash", header["mixHash"])
     if "londonBlock" in config:
         header["baseFeePerGas"] = "0x0"
     if proposer is not None and "clique" in config:

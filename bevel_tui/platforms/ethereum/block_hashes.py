@@ -1,0 +1,52 @@
+"""Read block hashes from a Besu or GoQuorum node, at a port that needs no token. See `HashReader`."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
+from bevel_tui.platforms.ethereum.settings import read_settings
+from bevel_tui.reachability.protocols.http import http
+from bevel_tui.reachability.protocols.streams import Target
+from bevel_tui.records.network import Network
+from bevel_tui.records.objects import JsonView
+
+PORTS: Mapping[str, int] = {"validator": HTTP_PORT, "member": HTTP_PORT}
+SECRET = ""
+#: Clique's signers compete for the newest blocks. A minority of up to this many can seal one block each (EIP-225).
+CLIQUE_DEPTH = 16
+
+
+def count_unconfirmed(network: Network) -> int:
+    """Return how many of the newest blocks the network's consensus may still replace."""
+    return CLIQUE_DEPTH if read_settings(network).consensus == "clique" else 0
+
+
+async def read_height(target: Target) -> int | None:
+    """Return the number of the node's latest block."""
+    (block,) = await _read_blocks(target, ["latest"])
+    return int(block.text("number"), 16)
+
+
+async def read_hashes(
+    network: Network, node: LedgerNode, secret: Mapping[str, bytes], target: Target, blocks: Sequence[tuple[str, int]]
+) -> dict[tuple[str, int], str]:
+    """Return the hashes of the blocks that the node has."""
+    headers = await _read_blocks(target, [hex(number) for _, number in blocks])
+    return {("", int(header.text("number"), 16)): header.text("hash").removeprefix("0x") for header in headers}
+
+
+async def _read_blocks(target: Target, tags: Sequence[str]) -> list[JsonView]:
+    calls = [{"jsonrpc": "2.0", "id": tag, "method": "eth_getBlockByNumber", "params": [tag, False]} for tag in tags]
+    local = replace(target, host="localhost")  # the only hostname that every node accepts
+    headers = {"Content-Type": "application/json"}
+    body = json.dumps(calls).encode()
+    response = await http(local, None, False, {}, method="POST", headers=headers, body=body, limit=16 << 20)
+    replies = json.loads(response.body)
+    if not isinstance(replies, list):
+        raise ValueError("the node rejected the batch")
+    results = (JsonView(reply).part("result") for reply in replies if isinstance(reply, dict))
+    return [result for result in results if result.text("hash")]

@@ -1,0 +1,76 @@
+"""Orderers that are behind a peer, and nodes with different blocks, while no client writes."""
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.clusters.nodes.block_hashes import list_shared_blocks
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.reachability.channel_health import evaluate_channels
+from bevel_tui.records.snapshot import LedgerMetrics
+from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, NOW, TWO, besu_pages, describe, each, read_line, take
+
+
+def change(snapshot, prefix, **fields):
+    """Change the metrics of the nodes whose ``organization/release`` starts with `prefix`."""
+    ledgers = [
+        replace(one, **fields) if f"{one.organization}/{one.node}".startswith(prefix) else one
+        for one in snapshot.ledgers
+    ]
+    return replace(snapshot, ledgers=tuple(ledgers))
+
+
+def list_links(snapshot):
+    return {str(one.state.node): one.link for one in evaluate_health(snapshot, snapshot.networks[0]).broken_links}
+
+
+@pytest.mark.parametrize(
+    ("gap", "seconds_later", "is_fault"),
+    [(1, -4, True), (70, 0.01, True), (1, -0.5, False), (20, 0.01, False), (70, 10, False)],
+)
+def test_peer_is_only_ahead_if_the_timing_cannot_explain_it(gap, seconds_later, is_fault):
+    snapshot = take(describe(*TWO), HEALTHY)
+    snapshot = change(snapshot, "carrier/peer0", height=8 + gap, asked=NOW + seconds_later)
+    assert list_links(snapshot) == ({"carrier/peer0": "ahead"} if is_fault else {})
+
+
+def test_lagging_followers_prove_nothing_without_the_leader():
+    snapshot = change(take(describe(*TWO), HEALTHY), "carrier/peer0", height=12, asked=NOW - 5)
+    assert "ahead" not in list_links(change(snapshot, "maker/orderer1", height=None)).values()
+    assert "ahead" not in list_links(change(snapshot, "maker/orderer2", height=12)).values()
+
+
+def test_peers_at_the_orderers_height_are_not_blamed():
+    snapshot = change(take(describe(*TWO), HEALTHY), "maker/peer", since=4.0)
+    snapshot = change(snapshot, "carrier/peer0", height=12, asked=NOW - 5)
+    assert list_links(snapshot) == {"carrier/peer0": "ahead"}
+    assert read_line(snapshot)[:2] == ("failed", "no")
+    (root,) = diagnose(snapshot).roots
+    assert root.cause == "The orderers of channel allchannel are at block 8, behind carrier/peer0 at block 12."
+    assert "rollback" not in root.remedy
+
+
+def test_one_dissenting_orderer_is_a_fault_although_the_quorum_works():
+    snapshot = change(take(describe(*TWO), HEALTHY), "", hashes={8: "aa"})
+    snapshot = change(snapshot, "maker/orderer3", hashes={8: "bb"})
+    assert list_links(snapshot) == {"maker/orderer3": "fork"}
+    assert read_line(snapshot)[:2] == ("failed", "yes")
+
+
+def test_members_on_the_old_branch_share_one_finding():
+    snapshot = change(take(describe(*BESU), besu_pages(each(5, 5), each(1, 1))), "", hashes={23: "aa"})
+    snapshot = change(snapshot, ("bank/member", "fund/member"), height=90, hashes={23: "bb", 90: "cc"})
+    assert list(list_links(snapshot).values()) == ["fork", "fork"]
+    assert [root.code for root in diagnose(snapshot).roots] == ["LEDGER-FORK"]
+
+
+@pytest.mark.parametrize(("unconfirmed", "numbers"), [(0, [10, 40]), (16, [24])])
+def test_nodes_are_compared_at_their_last_common_final_block(unconfirmed, numbers):
+    figures = [LedgerMetrics("east", "bank", f"node-{height}", height) for height in (40, 0, 10, 900)]
+    assert list_shared_blocks(figures[0], figures, unconfirmed) == numbers
+
+
+def test_blocks_that_are_not_final_are_not_compared():
+    nodes = [LedgerMetrics("east", "bank", name, 30, hashes={30: text}) for name, text in (("a", ""), ("b", "aa"))]
+    assert not any(map(evaluate_channels(nodes)[""].find_fork, nodes))
