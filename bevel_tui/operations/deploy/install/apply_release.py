@@ -264,4 +264,7 @@ def _describe_failure(ctx: RunContext, step: ReleaseStep, outcome: HelmOutcome, 
     if outcome.reason == "pending":
         remedy = "Another Helm operation is changing the release. Wait for the operation to finish, then run the same command again."
         return Result.failed(message, remedy)
-    return Result.failed(f"Helm: {message}")
+    remedy = (
+        "Fix the error that Helm reports, then run the same command again. `bevel-tui diagnose` may show its cause."
+    )
+    return Result.failed(f"Helm: {message}", remedy)
