@@ -19,6 +19,7 @@ from bevel_tui.operations.deploy import gateways_first
 from bevel_tui.operations.deploy.announce import announce_network_changes
 from bevel_tui.operations.deploy.confirm import confirm_proposal, confirm_steps, decide_steps_again
 from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
+from bevel_tui.operations.deploy.install.returning_volumes import mark_caught_up, prepare_returning_volumes
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_removals
 from bevel_tui.operations.deploy.moved_clusters import retire_predecessors
 from bevel_tui.operations.deploy.recording import founding_record, mark_volumes
@@ -98,6 +99,7 @@ async def _change_clusters(
             await confirm_steps(ctx)
         await retire_predecessors(run)
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
+        await prepare_returning_volumes(ctx)
         await mark_volumes.mark_before_changes(
             run, list_changed_releases(run.proposal, ctx.decisions) if run.command.plan is None else ()
         )
@@ -110,6 +112,8 @@ async def _change_clusters(
             if _has_succeeded(run, checks=False):
                 await _finish_revocations(run)
             is_complete = _is_complete(run)
+            if is_complete:
+                await mark_caught_up(ctx)
         finally:
             with contextlib.suppress(BevelError):  # on failure, the volumes keep the conservative marks set above
                 await mark_volumes.mark_after_changes(run, changing_steps)

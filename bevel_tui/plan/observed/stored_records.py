@@ -40,6 +40,8 @@ FAILED_CHECKS = "bevel-tui.dev/failed-checks"
 #: values of `OWED`: only those checks are pending, or also the transaction that ends a network's first deployment
 MATRIX = "matrix"
 TRANSACTION = "transaction"
+#: a transaction is pending too, but this is not a first deployment, so the organizations already have their keys
+LATER_TRANSACTION = "later-transaction"
 
 
 def inventory_ref(network: str) -> ObjectRef:
@@ -77,7 +79,7 @@ class StoredHistory:
     founding: Mapping[str, str] = field(default_factory=dict)
     inventory_backup: str = ""
     founding_backup: str = ""
-    #: the inventory's annotation while checks are pending (`MATRIX` or `TRANSACTION`)
+    #: the inventory's annotation while checks are pending (see `OWED`)
     pending_checks: str | None = None
     #: the cluster that replaced this one, if this one was reachable during the move
     successor: cluster_identities.Home | None = None

@@ -248,7 +248,7 @@ async def test_failed_transaction_is_repeated_without_making_the_network_look_ne
     marks = []
     world.reach.before_probe = lambda: marks.append(dict(read_marks(world)))
     assert (await world.run())[-1].exit_code == 0
-    assert marks == [{FAILED_CHECKS: "transaction", OWED: "matrix"}]
+    assert marks == [{FAILED_CHECKS: "transaction", OWED: "later-transaction"}]
     assert (world.reach.transactions_sent, read_marks(world)) == (1, {})
 
 

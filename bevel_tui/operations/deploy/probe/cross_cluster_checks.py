@@ -8,8 +8,8 @@ In-cluster checks need a Job, so they only run if this run changed something, or
 checks failed or were interrupted (see `interrupted_checks`). That way, a run without changes writes nothing.
 `bevel-tui check` can run them at any time.
 
-A network's first deployment also sends a test transaction, like `bevel-tui check --transaction`, unless the
-chain belongs to others.
+A network's first deployment, and one that recovers it, also sends a test transaction like
+`bevel-tui check --transaction`, unless the chain belongs to others.
 
 If nothing has failed so far, all checks run concurrently. This saves time because an idle chain may produce only one
 block per minute, and the transaction triggers a block. The pods start even earlier, as soon as every component has
@@ -62,17 +62,19 @@ def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgres
     running = proposal.running
     marks = running.pending_checks if final_steps else {}
     is_first = not running.has_inventory and all(each.state == "new" for each in proposal.network.organizations)
-    is_owed = is_first or stored_records.TRANSACTION in marks.values()
+    is_first = is_first or stored_records.TRANSACTION in marks.values()
     stored_marks = {step.cluster: running.records_in(step.cluster).failed_checks for step in final_steps}
     failed_marks = {name: mark for name, mark in stored_marks.items() if mark is not None}
+    is_recovery = proposal.returning.has_returning_voters or any(one.is_restored for one in running.records.values())
+    is_owed = stored_records.LATER_TRANSACTION in marks.values() or stored_records.TRANSACTION in failed_marks.values()
     can_send = bool(final_steps) and not proposal.network.platform.joins_chain
     common_checks = platform(proposal.network.platform.type).checks().common
     return CheckProgress(
         final_steps=final_steps,
         pending_clusters=frozenset(marks),
         failed_marks=failed_marks,
-        is_first_deployment=can_send and is_owed,
-        needs_transaction=can_send and (is_owed or stored_records.TRANSACTION in failed_marks.values()),
+        is_first_deployment=is_first,
+        needs_transaction=can_send and (is_first or is_recovery or is_owed),
         results=CheckRounds((step.id for step in final_steps), common_checks),
     )
 

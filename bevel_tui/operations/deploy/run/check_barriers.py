@@ -11,7 +11,7 @@ import asyncio
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
-from bevel_tui.clusters.state import inventory
+from bevel_tui.plan.observed import stored_records
 from bevel_tui.reachability.ledger_summary import Words, summarize_ledger_checks
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.records.checks import CheckResult
@@ -121,9 +121,9 @@ class CheckProgress:
     pending_clusters: frozenset[str] = frozenset()
     #: The marks that an earlier run's failed checks have left, by cluster.
     failed_marks: Mapping[str, str] = field(default_factory=dict)
-    #: Whether this run starts or resumes the network's first deployment, and that has to send a transaction.
+    #: Whether this run starts or resumes the network's first deployment.
     is_first_deployment: bool = False
-    #: Whether the network's first test transaction has yet to succeed.
+    #: Whether the test transaction of a first deployment or a recovery has yet to succeed.
     needs_transaction: bool = False
     results: CheckRounds = field(default_factory=lambda: CheckRounds(()))
     #: The clusters whose components have passed all checks from this machine.
@@ -136,4 +136,6 @@ class CheckProgress:
         """The value that marks the final checks as pending in the inventory, or None if there are no final checks."""
         if not self.final_steps:
             return None
-        return inventory.TRANSACTION if self.is_first_deployment else inventory.MATRIX
+        if not self.needs_transaction:
+            return stored_records.MATRIX
+        return stored_records.TRANSACTION if self.is_first_deployment else stored_records.LATER_TRANSACTION
