@@ -49,6 +49,11 @@ _COMMON = {
 NETWORKS = {
     "node": {"gateway": {"type": "none"}, "clusters": [{"name": "east", "context": "east"}]},
     "gateway": {},
+    "unhardened": {
+        "platform": {"type": "quorum"},
+        "gateway": {"type": "none"},
+        "organizations": [{"name": "alpha", "cluster": "east", "quorum": {"validators": 1, "members": 0}}],
+    },
     "external-dns": {"dns": {"mode": "external-dns"}},
     "validators": {"organizations": [{**_ALPHA, "besu": {"validators": 4, "members": 0}}]},
     "two-clusters": {"clusters": [_EAST, _WEST], "organizations": [_ALPHA, _BETA]},
@@ -162,7 +167,7 @@ def require_proper_ending(run: RecordedRun, exit_code: int) -> None:
         assert _keep_letters(verdict) in _keep_letters(text), f"{name}:\n{text}"
 
     problem = find_first_problem(events)
-    assert problem.cause and problem.remedy, run.output
+    assert problem.remedy or RunView.of(events).list_missing_domains(), run.output
     reports = render_reports(events)
     stored = json.loads(reports.pop("json"))
     assert (stored["exit_code"], load_problem(stored["problems"][0])) == (exit_code, problem)

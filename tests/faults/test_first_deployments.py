@@ -1,0 +1,49 @@
+"""Whichever fault stops a first deployment, it ends with its summary and the documented exit code, in every format."""
+
+from __future__ import annotations
+
+import tomllib
+from pathlib import Path
+
+import pytest
+
+from bevel_tui.records.errors import ExitCode
+from bevel_tui.sandbox.faults.catalogue import BY_NAME
+from tests.faults.first_runs import require_proper_ending, start_clusters
+from tests.marks import repeat_except
+from tests.virtual import play
+
+TABLE = tomllib.loads(Path(__file__).with_name("first_deployments.toml").read_text("utf-8"))
+CASES = {
+    fault: (network, int(code))
+    for code, networks in TABLE.items()
+    for network, faults in networks.items()
+    for fault in faults
+}
+#: One fault for each place at which a run can stop. Most of the others only differ in their message.
+ALWAYS = (
+    "api-down", "denied", "expired", "rights", "no-storage-class", "namespace-stuck", "quota", "no-memory",
+    "provisioner", "image-missing", "secret-missing", "mount-key", "crash", "load-balancer", "record-wrong",
+    "forwarder-down", "pod-network-split", "hung", "partition",
+)  # fmt: skip
+
+
+def test_every_fault_has_a_case():
+    assert CASES.keys() == BY_NAME.keys(), "update first_deployments.toml"
+
+
+@pytest.mark.sandbox
+@pytest.mark.parametrize("fault", repeat_except(CASES, *ALWAYS))
+def test_first_deployment_ends_properly(tmp_path, fault):
+    network, exit_code = CASES[fault]
+    seconds = 60 if exit_code == ExitCode.TIMEOUT else 600
+
+    async def deploy():
+        async with start_clusters(tmp_path, network, fault) as user:
+            return await user.deploy(f"--yes --timeout {seconds}")
+
+    run = play(deploy())
+    if exit_code == ExitCode.OK:
+        assert run.code == ExitCode.OK, run.output
+    else:
+        require_proper_ending(run, exit_code)
