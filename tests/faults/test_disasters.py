@@ -1,0 +1,209 @@
+"""A cluster with voters is lost after clients have written more blocks, and is recovered as the manual describes."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pyrage
+import pytest
+
+from bevel_tui import api
+from bevel_tui.api.backup import save_network_volumes
+from bevel_tui.api.backup_files import RestoreOptions, restore_files
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.ledgers.fabric.replication import read_copy
+from tests.deployed import with_deployed_copy
+from tests.faults.besu_scenarios import blocks, delete_namespaces
+from tests.faults.scene import Scene, ended
+from tests.sandbox.older_volumes import find_nodes, scale, write_blocks
+
+pytestmark = pytest.mark.timeout(400)
+
+KEY = pyrage.x25519.Identity.generate()
+SMALL = str(Path(__file__).with_name("small.yaml"))
+SPREAD = str(Path(__file__).with_name("spread_orderers.yaml"))
+
+
+class Disaster(Scene):
+    def __init__(self, deployed, folder):
+        super().__init__(deployed.network, deployed.sandbox)
+        self.folder = folder
+
+    async def back_up(self, name, *clusters, releases=(), busy=False):
+        """Save keys and volumes in a new folder. On a `busy` Fabric network, clients write between the copies."""
+        folder = self.folder / name
+        backups = await api.take_backup(self.network, kubeconfig=self.kubeconfig)
+        saved = await save_network_volumes(
+            self.network,
+            [backup for backup in backups if backup.cluster in clusters],
+            [str(KEY.to_public())],
+            folder,
+            releases=releases,
+            kubeconfig=self.kubeconfig,
+            tell=lambda text: busy and write_blocks(self.world, 1),
+        )
+        for backup in saved:
+            api.publish_volumes(backup, folder)
+        return {backup.cluster: (backup, folder) for backup in saved}
+
+    async def lose(self, *clusters):
+        for cluster in clusters:
+            async with await self.client(cluster) as client:
+                names = [space.name for space in map(KubeObject, await client.list("v1", "Namespace"))]
+                await delete_namespaces(client, *(name for name in names if name.endswith(("-tui", "-net", "-bes"))))
+
+    async def restore(self, backup, folder, *, volumes=True):
+        if not volumes:
+            await api.restore_backup(backup, backup.context, kubeconfig=self.kubeconfig)
+            return
+        identities = [str(KEY).encode()]
+        options = RestoreOptions(
+            context=backup.context, folder=folder, identities=identities, kubeconfig=self.kubeconfig
+        )
+        await restore_files(backup, options, tell=print, warn=print)
+
+    async def delete_claims(self, node):
+        for claim in map(KubeObject, await node.site.client.list("v1", "PersistentVolumeClaim", node.namespace)):
+            if claim.name.endswith(f"{node.name}-0"):
+                await node.site.client.delete(ObjectRef("v1", "PersistentVolumeClaim", claim.name, node.namespace))
+        await self.world.clock.sleep(30)
+
+    async def recover(self, **options):
+        events = await self.deploy(**options)
+        assert ended(events)[0] == 0, (ended(events), events[-1].remedy)
+        return events
+
+    def read_channels(self):
+        """Return each Fabric channel's blocks, which must be the same on all of its nodes."""
+        chains = {}
+        for name, channel in self.world.ledger(Ledgers).channels.items():
+            for node in channel.orderers | channel.peers:
+                assert read_copy(self.world, channel, node).blocks == channel.blocks
+            chains[name] = channel.blocks
+        return chains
+
+    def check_continued(self, earlier):
+        for name, chain in self.read_channels().items():
+            assert chain[: len(earlier[name])] == earlier[name]
+        assert not any(node.count_restarts() for node in find_nodes(self.world, "node-"))
+
+
+@with_deployed_copy("fabric-two-clusters")
+async def test_a_peer_that_is_ahead_of_the_restored_orderers_is_set_back_first(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    earlier = scene.read_channels()
+    nightly = await scene.back_up("nightly", "east", "west", busy=True)
+    write_blocks(scene.world, 20)
+    await scene.lose("east")
+    await scene.restore(*nightly["east"])
+    writes = scene.writes("east")
+    refusal = (await scene.deploy(allow_destructive=("older-volume", "genesis")))[-1]
+    assert (refusal.code, scene.writes("east")) == ("destructive-change", writes)
+    assert "-n carrier-net scale statefulset fabric-peernode-peer0 --replicas=0\n" in refusal.remedy
+
+    (peer,) = find_nodes(scene.world, "peernode")
+    await scale(scene.world, [peer], 0)
+    await scene.back_up("saved", "west", releases=["peer0"])
+    await scene.delete_claims(peer)
+    await scene.restore(*nightly["west"])
+    await scene.recover()
+    scene.check_continued(earlier)
+
+
+@pytest.mark.repeated
+@with_deployed_copy("fabric-two-clusters")
+async def test_a_peer_without_an_older_copy_joins_again(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    earlier = scene.read_channels()
+    nightly = await scene.back_up("nightly", "east", busy=True)
+    write_blocks(scene.world, 20)
+    await scene.lose("east")
+    await scene.restore(*nightly["east"])
+    (peer,) = find_nodes(scene.world, "peernode")
+    await scale(scene.world, [peer], 0)
+    await scene.delete_claims(peer)
+    await scene.recover()
+    scene.check_continued(earlier)
+    assert len(scene.world.ledger(Ledgers).channels["allchannel"].peers) == 3
+
+
+@pytest.mark.repeated
+@with_deployed_copy(SPREAD)
+async def test_a_whole_fabric_network_returns_from_one_busy_backup(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    earlier = scene.read_channels()
+    nightly = await scene.back_up("nightly", "east", "west", busy=True)
+    await scene.lose("east", "west")
+    for files in nightly.values():
+        await scene.restore(*files)
+    await scene.recover()
+    scene.check_continued(earlier)
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("volumes", [True, False])
+@with_deployed_copy(SPREAD)
+async def test_orderers_catch_up_from_a_survivor(deployed, tmp_path, volumes):
+    scene = Disaster(deployed, tmp_path)
+    nightly = await scene.back_up("nightly", "east", busy=True)
+    write_blocks(scene.world, 20)
+    earlier = scene.read_channels()
+    await scene.lose("east")
+    await scene.restore(*nightly["east"], volumes=volumes)
+    await scene.recover()
+    scene.check_continued(earlier)
+    assert not [event for event in await scene.recover() if event.type == "release-applied"]
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("replicas", [0, 1])
+@with_deployed_copy(SPREAD)
+async def test_installed_orderers_that_lost_their_volumes_join_in_stages(deployed, tmp_path, replicas):
+    scene = Disaster(deployed, tmp_path)
+    write_blocks(scene.world, 20)
+    earlier = scene.read_channels()
+    orderers = [node for node in find_nodes(scene.world, "orderernode") if node.namespace == "mill-net"]
+    await scale(scene.world, orderers, 0)
+    for orderer in orderers:
+        await scene.delete_claims(orderer)
+    await scale(scene.world, orderers, replicas)
+    await scene.recover()
+    scene.check_continued(earlier)
+    assert [len(channel.orderers) for channel in scene.world.ledger(Ledgers).channels.values()] == [3, 3]
+
+
+@pytest.mark.parametrize("volumes", [True, pytest.param(False, marks=pytest.mark.repeated)])
+@with_deployed_copy(SMALL)
+async def test_the_only_validator_gets_the_blocks_of_a_saved_member(deployed, tmp_path, volumes):
+    scene = Disaster(deployed, tmp_path)
+    nightly = await scene.back_up("nightly", "east")
+    await scene.world.clock.sleep(3000)
+    await scene.lose("east")
+    ((height, first),) = blocks(scene, "west").values()
+    await scene.restore(*nightly["east"], volumes=volumes)
+    refusal = (await scene.deploy())[-1]
+    assert f"beta/member-beta-1 in cluster west has block {height}." in refusal.error
+
+    await scale(scene.world, find_nodes(scene.world, "member"), 0)
+    await scene.back_up("saved", "west")
+    await scene.recover()
+    assert all(number >= height and block == first for number, block in blocks(scene, "east", "west").values())
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("lost", [["east"], ["east", "west"]])
+@with_deployed_copy("besu-two-clusters")
+async def test_validators_wait_for_members_that_start_in_the_same_run(deployed, tmp_path, lost):
+    scene = Disaster(deployed, tmp_path)
+    nightly = await scene.back_up("monday", "east")
+    await scene.world.clock.sleep(3000)
+    ((height, first),) = blocks(scene, "west").values()
+    nightly |= await scene.back_up("tuesday", "west")
+    await scene.lose(*lost)
+    await scale(scene.world, find_nodes(scene.world, "member"), 0)
+    for cluster in lost:
+        await scene.restore(*nightly[cluster])
+    await scene.recover()
+    assert all(number >= height and block == first for number, block in blocks(scene, "east", "west").values())
