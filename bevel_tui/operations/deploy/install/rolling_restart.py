@@ -64,7 +64,7 @@ def _bypass_delayed_steps(ctx: RunContext, needs: Needs) -> Needs:
             if delayed_id in bypassed[step_id] and delayed_id not in after.get(step_id, ()):
                 remaining = [need for need in bypassed[step_id] if need != delayed_id]
                 bypassed[step_id] = tuple(dict.fromkeys([*remaining, *inherited]))
-    return bypassed
+    return put_needs_first(bypassed) if after else needs
 
 
 def _is_managed(ctx: RunContext, node: LedgerNode) -> bool:
