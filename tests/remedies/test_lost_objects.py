@@ -95,7 +95,7 @@ LOSSES = [
     Loss("port-bes", f"cm/besu-genesis pod/{VALIDATOR}-0"),
     Loss("port-bes", f"cm/besu-genesis {ALL_VALIDATORS}", is_repeated=False),
     Loss("port-bes", f"cm/besu-peers pod/{VALIDATOR}-0"),
-    Loss("port-bes", "cm/besu-bootnodes"),
+    Loss("port-bes", "cm/besu-bootnodes", "besu-bootnodes", stays_lost=True),
     Loss("port-bes", f"cm/{VALIDATOR}-address"),
     Loss("port-bes", f"cm/{VALIDATOR}-besu-config pod/{VALIDATOR}-0"),
     Loss("ferry-bes", f"cm/besu-genesis pod/{MEMBER}-0"),
@@ -276,5 +276,5 @@ async def test_a_reissue_fails_while_the_ca_is_unavailable_and_succeeds_later(de
     assert [event async for event in api.deploy(user.network, user.options)][-1].outcome == "failed"
     await user.run("k uncordon -l kubernetes.io/hostname")
     await asyncio.sleep(30)
-    await deploy(user)
+    await user.deploy()
     await user.expect_healthy()

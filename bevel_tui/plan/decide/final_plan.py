@@ -23,10 +23,10 @@ from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.plan.decide import auto_domains, cluster_rules, lost_keys
 from bevel_tui.plan.decide.destructive_changes import list_moved, starts_new_ledger
 from bevel_tui.plan.decide.dropped_nodes import find_uninstalled_nodes
-from bevel_tui.plan.decide.lost_volumes import list_lost_channels
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps, list_added_steps
 from bevel_tui.plan.decide.other_networks import find_other_networks
 from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.second_ledger import list_lost_channels
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import stored_records

@@ -400,7 +400,9 @@ def _offer_smaller_ways(
         signer = (organization, recorded_state.applied.cluster(organization.cluster))
         is_removable = _can_be_removed(replace(recorded_state, leaving=(signer,)), organization.name)
         loss = loss.with_facts({Fact.REMOVABLE: is_removable})
-    return single_losses.offer_voter_replacement(recorded_state, loss) if len(broken_releases) == 1 else loss
+    if len(broken_releases) > 1:
+        return loss
+    return single_losses.offer_voter_replacement(proposal, recorded_state, loss)
 
 
 def _select_reissuable(keys: Sequence[_MissingKey], allowed: Collection[str]) -> list[_MissingKey]:

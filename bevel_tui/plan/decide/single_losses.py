@@ -6,7 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.model import Organization
+from bevel_tui.network.model import Network, Organization
+from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import fingerprints, stored_records
@@ -18,6 +19,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import read_public_key
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep, Step
 
@@ -25,7 +27,7 @@ from bevel_tui.records.steps import ReleaseStep, Step
 _COUNT_FIELDS = {"orderer": "orderers", "validator": "validators"}
 
 
-def offer_voter_replacement(recorded_state: PermanentFacts, loss: Effect) -> Effect:
+def offer_voter_replacement(proposal: Proposal, recorded_state: PermanentFacts, loss: Effect) -> Effect:
     """Return the loss of a node's key, marked if the other voters can remove that node and admit a new one.
 
     A preset only has node counts, so this is limited to the organization's last voter.
@@ -47,21 +49,31 @@ def offer_voter_replacement(recorded_state: PermanentFacts, loss: Effect) -> Eff
     if not all(service.quorum.is_met(others) for service in list_services(network) if service.kind == "consensus"):
         return loss
     field = _COUNT_FIELDS[voter.role]
-    if not _can_set_count(recorded_state, organization, field, len(voters) - 1):
+    smaller = _set_count(network, organization, field, len(voters) - 1)
+    if not _can_deploy_without_key(proposal, recorded_state, smaller, loss):
         return loss
     words = {**loss.words, "field": field, "count": str(len(voters)), "fewer": str(len(voters) - 1)}
     return replace(loss, code="voter-replaceable", name=voter.name, words=words)
 
 
-def _can_set_count(recorded_state: PermanentFacts, organization: Organization, field: str, count: int) -> bool:
-    """Return whether the running ledger allows the organization to have this many nodes."""
-    network = recorded_state.applied
-    roles_field = platform(network.platform.type).roles_field
-    roles = getattr(organization, roles_field).model_copy(update={field: count})
-    changed = organization.model_copy(update={roles_field: roles})
+def _set_count(network: Network, organization: Organization, field: str, count: int) -> Network:
+    record = platform(network.platform.type)
+    roles = organization.nodes(record.roles_field, record.roles)
+    changed = organization.model_copy(update={record.roles_field: roles.model_copy(update={field: count})})
     organizations = tuple(changed if each is organization else each for each in network.organizations)
-    effects = list_effects(recorded_state, network.model_copy(update={"organizations": organizations}))
-    return not any(effect.is_guarded for effect in effects)
+    return network.model_copy(update={"organizations": organizations})
+
+
+def _can_deploy_without_key(proposal: Proposal, recorded_state: PermanentFacts, smaller: Network, loss: Effect) -> bool:
+    """Return whether the ledger allows the change to `smaller`, and no remaining release waits for the lost Secret."""
+    try:
+        if any(effect.is_guarded for effect in list_effects(recorded_state, smaller)):
+            return False
+        plan = proposal.command.planner(smaller, predict_facts(recorded_state, smaller))
+    except BevelError:  # the platform does not allow so few nodes
+        return False
+    steps = select_releases(plan.steps, loss.organization)
+    return all(product.ref.name != loss.words["secret"] for step in steps for product in step.produces)
 
 
 def list_lost_config_maps(proposal: Proposal, step: ReleaseStep, steps: Sequence[Step]) -> list[str]:

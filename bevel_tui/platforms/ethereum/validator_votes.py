@@ -12,7 +12,7 @@ current defaults, or that have validators in other organizations, use `besu.memb
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bevel_tui.platforms.common import manifest_builders, release_steps, shared_chart_values, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.organizations import founder, identify_release, 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION
-from bevel_tui.platforms.ethereum.history import count_peak_validators, validators_of
+from bevel_tui.platforms.ethereum.history import count_peak_validators, list_voters, validators_of
 from bevel_tui.platforms.ethereum.names import list_validators, with_validators
 from bevel_tui.platforms.ethereum.patches import table
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
@@ -175,4 +175,9 @@ def plan_with_original_genesis(
     as_founded = with_validators(network, first, validators_of(recorded_state.founding))
     founded = network.model_copy(update={"organizations": (as_founded, *network.organizations[1:])})
     original = next(step for step in plan_steps(founded, {**p2p_ports(founded), **ports}) if step.id == genesis)
-    return [original if step.id == genesis else step for step in plan_steps(network, ports)]
+    steps = plan_steps(network, ports)
+    current = next(step for step in steps if step.id == genesis)
+    if list_voters(recorded_state, network) and isinstance(original, ReleaseStep) and isinstance(current, ReleaseStep):
+        # Only Bevel's voting chart still needs the objects of a validator that has left.
+        original = replace(original, produces=tuple(each for each in original.produces if each in current.produces))
+    return [original if step.id == genesis else step for step in steps]
