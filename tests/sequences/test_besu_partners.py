@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import copy
 import json
+import re
 from pathlib import Path
 
 import pytest
 
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
+from tests.docs.pages import ROOT
 from tests.platforms.besu_partners import BANK, KEYS, make_file, make_genesis
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.situations import write_joining_preset
@@ -93,6 +95,21 @@ async def test_losing_a_node_that_was_voted_in_needs_consent(operator: Operator)
     Path("genesis.json").unlink()
     await expect(operator, PURGE, 2, "the validators of the joined chain include")
     await expect(operator, f"{PURGE} --allow-destructive quorum", 0, "your enodes are lost")
+
+
+@starting_from(join_with_wrong_genesis_first, "besu", 1)
+async def test_the_manual_steps_for_a_downgrade_keep_the_enodes(operator: Operator) -> None:
+    operator.preset["pods"] = {"roles": {"member": {"env": {"BESU_TX_POOL": "SEQUENCED"}}}}
+    edit_preset(operator, version="25.5.0")
+    await refuse(operator, "section Download a joined chain again")
+    page = (ROOT / "docs/reference/besu.md").read_text("utf-8")
+    for command in re.findall(r"^kubectl .*", page, re.MULTILINE):
+        for organization in ("alpha", "beta"):
+            await succeed(operator, command.replace("bevel-west", "east").replace("carrier", organization))
+    assert "follows the chain" in await succeed(operator)
+    ledger = operator.world.ledger(Ledger)
+    assert {node.key.public for node in ledger.nodes()} == ledger.partners.allowlist
+    assert {node.pod["spec"]["containers"][0]["image"].rpartition(":")[2] for node in ledger.nodes()} == {"25.5.0"}
 
 
 @told("besu", 1)
