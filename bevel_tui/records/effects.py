@@ -145,8 +145,6 @@ class Effect:
     owner: str = ""
     #: anything else that needs the objects or uses the keys
     users: tuple[str, ...] = ()
-    #: a reachable node that is known to have a copy of the ledger
-    holder: str = ""
     facts: Fact = Fact.NONE
     #: additional names and commands to insert into the gate's messages
     words: Mapping[str, str] = field(default_factory=dict, hash=False)
