@@ -256,3 +256,19 @@ async def test_a_need_that_does_not_come_before_is_refused() -> None:
 
     with pytest.raises(ValueError, match="a needs b"):
         await execute([Task("a", ("b",)), Task("b")], perform)
+
+
+@pytest.mark.looptime(start=0)
+async def test_failures_and_timeouts_are_investigated_after_their_deadline() -> None:
+    async def perform(task: Task, hold: TaskHold) -> Result:
+        await asyncio.sleep(60 if task.id == "slow" else 1)
+        return Result.failed("no") if task.id == "bad" else Result("ok")
+
+    async def investigate(task: Task, result: Result) -> Result:
+        await asyncio.sleep(30)
+        return Result(result.outcome, "traced")
+
+    tasks = [Task(name, budget=10) for name in ("slow", "bad", "good")]
+    results = await execute(tasks, perform, investigate=investigate)
+    outcomes = [(result.outcome, result.reason) for result in results.values()]
+    assert outcomes == [("timed-out", "traced"), ("failed", "traced"), ("ok", None)]

@@ -69,7 +69,7 @@ async def trace_failed_step(ctx: RunContext, step: ReleaseStep, result: Result) 
         async with asyncio.timeout(_TIMEOUT_SECONDS):
             failures = await ctx.cancel.unless_stopped(_test_paths(ctx, step, checks))
     except (ApiError, BevelError, TimeoutError):
-        ctx.warn(step, f"The connections of release {step.release} could not be traced. Run bevel-tui check.")
+        ctx.warn(step, f"The connections of release {step.release} could not be traced. Run `bevel-tui check`.")
         return result
     if not failures:
         return result
@@ -150,7 +150,7 @@ def _make_finding(step: ReleaseStep, failure: CheckResult) -> Finding:
         name=f"{step.cluster} -> {failure.cluster}",
         cause=trace.cause if trace and trace.cause else f"{summary[0].upper()}{summary[1:].rstrip('.')}.",
         evidence=failure.evidence,
-        remedy=failure.remedy or "Run bevel-tui check for details.",
+        remedy=failure.remedy or "Run `bevel-tui check` for details.",
         command=failure.command,
         effect=find_effect(failure.command) if failure.command else None,
         terminal=True,
