@@ -14,6 +14,7 @@ import pytest
 
 from bevel_tui.clusters.kube.exec_streams import CommandFailed
 from bevel_tui.operations.volumes.volume_pod import FILL, VolumePod
+from tests import alpine
 
 pytestmark = pytest.mark.outside
 
@@ -23,7 +24,7 @@ def tools(request: pytest.FixtureRequest, tmp_path: Path) -> dict[str, str]:
     """An environment whose programs are all of one kind."""
     if request.param == "gnu":
         return dict(os.environ)
-    busybox = shutil.which("busybox")
+    busybox = alpine.BUSYBOX
     if busybox is None:
         pytest.skip("needs busybox")
     for name in ("sh", "tar", "find", "rm", "head", "gzip", "dd", "id", "mkdir", "mv", "rmdir"):
