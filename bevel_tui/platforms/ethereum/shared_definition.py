@@ -15,6 +15,7 @@ MODULES = {
     "names": "bevel_tui.platforms.ethereum.names",
     "connection": "bevel_tui.platforms.ethereum.connection",
     "members": "bevel_tui.platforms.ethereum.members",
+    "hash_reader": "bevel_tui.platforms.ethereum.block_hashes",
     "member_reader": "bevel_tui.platforms.ethereum.member_reader",
     "peer_reader": "bevel_tui.platforms.ethereum.member_reader",
     "early_starts": "bevel_tui.platforms.ethereum.early_starts",
