@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 import gzip
-import io
 import posixpath
-import tarfile
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 
-from bevel_tui.sandbox.apiserver.state import VolumeFiles
+from bevel_tui.sandbox.apiserver.volume_files import VolumeFiles, pack_files, unpack_files
 
 #: reads exactly this many bytes of a command's input
 ReadInput = Callable[[int], Awaitable[bytes]]
@@ -31,23 +29,23 @@ async def run_volume_command(
         case ["tar", "-czf", "-", "-C", _, "."]:
             return volumes.read(volume)
         case ["tar", "-czf", "-", "-C", _, *paths]:
-            return _pack(_select_existing(_unpack(volumes.read(volume)), paths))
+            return pack_files(_select_existing(volumes.read_files(volume), paths))
         case ["find", *_]:
-            return "".join(f"{root}/{name}\n" for name in _unpack(volumes.read(volume))).encode()
+            return "".join(f"{root}/{name}\n" for name in volumes.read_files(volume)).encode()
         case ["gzip", *_, path]:
-            files = _select_existing(_unpack(volumes.read(volume)), [posixpath.relpath(path, root)])
+            files = _select_existing(volumes.read_files(volume), [posixpath.relpath(path, root)])
             return gzip.compress(b"".join(files.values()), 1)
         case ["rm", "-rf", *paths]:
-            files = _unpack(volumes.read(volume))
+            files = volumes.read_files(volume)
             for path in paths:
                 for name in _select(files, posixpath.relpath(path, root)):
                     del files[name]
-            volumes.write(volume, _pack(files))
+            volumes.write_files(volume, files)
         case ["sh", "-c", _, _, size, _]:
             volumes.write(volume, await read_input(int(size)))
         case ["sh", "-c", _, _, _]:
-            received = _unpack(await _read_chunks(read_input))
-            volumes.write(volume, _pack(_unpack(volumes.read(volume)) | received))
+            received = unpack_files(await _read_chunks(read_input))
+            volumes.write_files(volume, volumes.read_files(volume) | received)
         case _:
             raise ValueError("these options are not simulated")
     return b""
@@ -78,23 +76,3 @@ def _select_existing(files: Mapping[str, bytes], paths: Sequence[str]) -> dict[s
             raise ValueError(f"{path}: No such file or directory")
         selected |= matches
     return selected
-
-
-def _unpack(content: bytes) -> dict[str, bytes]:
-    files = {}
-    with tarfile.open(fileobj=io.BytesIO(content), mode="r:gz") as archive:
-        for entry in archive:
-            file = archive.extractfile(entry)
-            if file is not None:
-                files[posixpath.normpath(entry.name)] = file.read()
-    return files
-
-
-def _pack(files: Mapping[str, bytes]) -> bytes:
-    packed = io.BytesIO()
-    with tarfile.open(fileobj=packed, mode="w:gz") as archive:
-        for name, content in files.items():
-            entry = tarfile.TarInfo(name)
-            entry.size = len(content)
-            archive.addfile(entry, io.BytesIO(content))
-    return packed.getvalue()

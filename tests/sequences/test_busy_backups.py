@@ -1,0 +1,178 @@
+"""Restores of backups whose copies differ in age, because clients wrote while the nodes were saved in turn."""
+
+import contextlib
+import copy
+from pathlib import Path
+
+import pytest
+
+from bevel_tui.plan.observed import stored_positions
+from bevel_tui.records.objects import KubeObject, Workload
+from tests.sandbox.older_volumes import find_nodes, write_blocks
+from tests.sequences.operator import PRESET, SPARE
+from tests.sequences.workplace import Setup, make_scratch_folder, open_workplace
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
+
+
+def play(platform, clusters, story, *arguments):
+    with make_scratch_folder() as folder, open_workplace(Setup(platform, clusters, True), folder) as workplace:
+        workplace.runner.run(story(workplace.operator, *arguments))
+
+
+async def succeed(command):
+    result = await command
+    assert result.code == 0, result.output
+    return result.output
+
+
+async def back_up(operator, folder, options=""):
+    command = f"bevel-tui backup {PRESET} --to {operator.public_key} --folder {folder} --volumes copy --yes {options}"
+    return await succeed(operator.run(command))
+
+
+async def restore(operator, folder, organization, context=SPARE, options=""):
+    (file,) = Path(folder).glob(f"trade.{organization}.*Z.age")
+    return await succeed(operator.run(f"bevel-tui restore {file} --key key.txt --context {context} --yes {options}"))
+
+
+async def lose_east(operator):
+    for context, namespace in operator.namespaces().values():
+        if context == "east":
+            await operator.run(f"kubectl --context east -n {namespace} scale statefulsets --all --replicas=0")
+    await operator.wait(40)
+    operator.drop_context("east")
+    document = copy.deepcopy(operator.preset)
+    document["clusters"][0]["context"] = SPARE
+    operator.write_preset(document, "a new cluster replaces east")
+
+
+def read_heights(operator, word, channel="", context=SPARE):
+    """Return the recorded heights of the claims with `word` in their names."""
+    heights = []
+    for claim in map(KubeObject, operator.objects(context, "PersistentVolumeClaim")):
+        workloads = map(Workload, operator.objects(context, "StatefulSet", claim.namespace))
+        positions = stored_positions.read_claim_positions(claim, workloads)
+        if positions and word in claim.name:
+            heights.append(positions[channel].height)
+    return heights
+
+
+@contextlib.contextmanager
+def keep_writing(operator):
+    """Write a block while each node is stopped for its copy."""
+
+    def write(resource, event):
+        if event.obj["kind"] == "Job" and event.change == "ADDED":
+            write_blocks(operator.world, 1)
+
+    listeners = operator.servers["east"].store.listeners
+    listeners.append(write)
+    yield
+    listeners.remove(write)
+
+
+@contextlib.contextmanager
+def fill_up_disks(operator):
+    """Make every write fail that adds a file to a volume."""
+    volumes = operator.servers[SPARE].volumes
+    write_files = volumes.write_files
+
+    def write_unless_larger(volume, files):
+        if len(files) > len(volumes.read_files(volume)):
+            raise ValueError("No space left on device")
+        write_files(volume, files)
+
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setattr(volumes, "write_files", write_unless_larger)
+        yield
+
+
+async def restore_whole_fabric_network(operator):
+    document = copy.deepcopy(operator.preset)
+    document["organizations"][0]["fabric"] = {"orderers": 2, "peers": 0}
+    document["organizations"][1]["fabric"] = {"orderers": 1, "peers": 1}
+    document["platform"]["channels"] = [{"name": "goods"}, {"name": "audit"}]
+    operator.write_preset(document, "two ordering organizations and two channels")
+    await succeed(operator.deploy())
+    with keep_writing(operator):
+        assert "Writes will pause during this backup:" in await back_up(operator, "nightly")
+    await lose_east(operator)
+    await restore(operator, "nightly", "alpha")
+    await restore(operator, "nightly", "beta")
+    heights = sorted(read_heights(operator, "orderer", "audit"))
+    assert max(read_heights(operator, "peer0", "audit")) <= heights[0] < heights[1] < heights[2]
+
+    # version 0.8.0 restored volumes without reading them
+    await succeed(
+        operator.run(f"kubectl --context {SPARE} -n alpha-net annotate pvc --all {stored_positions.ANNOTATION}-")
+    )
+    await restore(operator, "nightly", "alpha")
+    assert sorted(read_heights(operator, "orderer", "audit")) == heights
+
+    with fill_up_disks(operator):
+        failed = await operator.deploy()
+    assert failed.code == 1 and "No space left on device" in failed.output, failed.output
+    assert 0 in read_heights(operator, "orderer", "audit")
+    assert not any(operator.objects(SPARE, "StatefulSet"))
+
+    await succeed(operator.deploy())
+    assert read_heights(operator, "", "audit") == []
+    write_blocks(operator.world, 2)
+    await operator.wait(40)
+    nodes = [*find_nodes(operator.world, "orderernode"), *find_nodes(operator.world, "peernode")]
+    assert [node.count_restarts() for node in nodes] == [0] * 4
+    await succeed(operator.run(f"bevel-tui status {PRESET}"))
+
+
+def test_unequal_orderers_are_restored_even_if_the_first_transfer_fails():
+    play("fabric", 1, restore_whole_fabric_network)
+
+
+async def replace_peer_that_is_ahead(operator):
+    await succeed(operator.deploy())
+    await back_up(operator, "nightly")
+    write_blocks(operator.world, 3)
+    await lose_east(operator)
+    kubectl = "kubectl --context west -n beta-net"
+    await succeed(operator.run(f"{kubectl} scale statefulset fabric-peernode-peer0 --replicas=0"))
+    await back_up(operator, "before-restore", "--as beta --release peer0")
+    await restore(operator, "nightly", "alpha")
+    await back_up(operator, "ahead", "--as beta --release peer0")
+    (saved,) = read_heights(operator, "orderer", "goods")
+    assert read_heights(operator, "peer0", "goods", "west") == [saved + 3]
+    assert (await operator.deploy()).code == 2
+
+    claims = [name for context, _, name, _ in operator.volumes() if context == "west" and "peernode" in name]
+    await succeed(operator.run(f"{kubectl} delete pvc {' '.join(claims)}"))
+    await restore(operator, "nightly", "beta", "west")
+    assert read_heights(operator, "peer0", "goods", "west") == [saved]
+    await succeed(operator.deploy())
+
+
+@pytest.mark.repeated
+def test_peer_that_is_ahead_is_saved_and_replaced_without_the_lost_cluster():
+    play("fabric", 2, replace_peer_that_is_ahead)
+
+
+async def restore_only_validator(operator, options):
+    await succeed(operator.deploy())
+    output = await back_up(operator, "nightly")
+    assert output.index("member-beta-1: running again") < output.index("validator-1: stopping")
+    await operator.wait(120)
+    await back_up(operator, "later", "--as beta")
+    await lose_east(operator)
+    await restore(operator, "nightly", "alpha", options=options)
+    await restore(operator, "later", "beta")
+    (newest,) = read_heights(operator, "member")
+    assert max(read_heights(operator, "validator"), default=0) < newest
+
+    output = await succeed(operator.deploy())
+
+    assert "Copying the newer blocks of beta/member-beta-1 to alpha/validator-1." in output, output
+    await succeed(operator.run(f"bevel-tui status {PRESET}"))
+
+
+@pytest.mark.parametrize("options", [pytest.param("", marks=pytest.mark.repeated), "--without-volumes"])
+def test_only_validator_continues_from_the_newer_copy_of_a_member(options):
+    play("besu", 1, restore_only_validator, options)
