@@ -145,7 +145,7 @@ async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.views.ledger_explorer import LedgerView
 
-    view = LedgerView(arguments.organization)
+    view = LedgerView(arguments.organization, keeps_all=arguments.output == "json" and not arguments.follow)
     printer = results(colour=arguments.color)
     since = None if arguments.since is None else time.time() - arguments.since
     query = LedgerQuery(blocks=BLOCKS, since=since, channel=arguments.channel, follow=arguments.follow)

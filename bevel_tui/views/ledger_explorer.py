@@ -30,12 +30,15 @@ class Activity:
 
 
 class LedgerView:
-    """The state of a ledger, built from the entries received so far. Set `organization` to filter by organization."""
+    """The state of a ledger, built from the entries received so far. Set `organization` to filter by organization.
 
-    def __init__(self, organization: str = "") -> None:
+    Older blocks are dropped unless `keeps_all` is set.
+    """
+
+    def __init__(self, organization: str = "", *, keeps_all: bool = False) -> None:
         self._organization = organization
         self.heights: dict[tuple[str, str, str, str], NodeHeight] = {}
-        self.blocks: deque[LedgerBlock] = deque(maxlen=KEPT)
+        self.blocks: deque[LedgerBlock] = deque(maxlen=None if keeps_all else KEPT)
         #: the greatest height in each channel, including nodes that are filtered out
         self._newest: dict[str, int] = {}
 

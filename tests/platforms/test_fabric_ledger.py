@@ -100,6 +100,18 @@ def test_blocks_tell_who_did_what(run: Any) -> None:
 
 
 @needs_jq
+def test_membership_change_lists_the_remaining_members(run: Any, tmp_path: Path) -> None:
+    block = json.loads((BLOCKS / "6.json").read_text())
+    data = block["data"]["data"][0]["payload"]["data"]
+    data["config"] = {"channel_group": {"groups": {"Application": {"groups": {"supplychainMSP": {}}}}}}
+    data["last_update"]["payload"]["data"]["config_update"]["write_set"] = {"groups": {"Application": {"version": "9"}}}
+    (tmp_path / "removal.json").write_text(json.dumps(block))
+    (tmp_path / "configtxlator").write_text('#!/bin/sh\ncat "$HOME/removal.json"\n')
+    (removal,) = read(run(follow(-1)))[0].transactions
+    assert (removal.details["changed"], removal.details["members"]) == (("Application",), ("supplychain",))
+
+
+@needs_jq
 def test_a_commit_names_the_chaincode(run: Any) -> None:
     _, line = run(find_command(VIEW, VIEW.network.organizations[0], ["allchannel"], "3", seconds=60))
     (block,) = read([line])
@@ -230,6 +242,22 @@ async def test_refused_pods_are_told_beside_the_heights() -> None:
     items = [item async for item in ledger_reader.follow(VIEW.network, Refusing(NodeAccess(endpoint, target)), query)]
     heights = [item for item in items if isinstance(item, NodeHeight)]
     assert {height.organization for height in heights if "no pods here" in height.problem} == {"supplychain", "carrier"}
+
+
+async def test_list_continues_with_another_organization_and_after_a_pods_deadline():
+    class OneSurvivor(Refusing):
+        async def lines(self, command):
+            place = {"node": f"peer0.{command.namespace}:7051", "channel": "allchannel"}
+            if command.cluster == "east":
+                yield json.dumps({**place, "problem": "connection refused"})
+                return
+            yield json.dumps({**place, "height": 6})
+            first = max(int(command.environment["CHANNELS"].partition("=")[2]), 0)
+            for number in (first, first + 1):
+                yield json.dumps(summary(number, **place))
+
+    entries = ledger_reader.follow(VIEW.network, OneSurvivor(), LedgerQuery(follow=False))
+    assert [entry.number async for entry in entries if isinstance(entry, LedgerBlock)] == list(range(6))
 
 
 async def test_no_node_lags_because_the_pod_started_later():

@@ -20,6 +20,8 @@ def transaction: .payload as {header: {channel_header: $header, signature_header
       | ($update.config_update.read_set | versions) as $before
       | {creator: $sender.creator, signers: [$update.signatures[]?.signature_header.creator.mspid],
          changed: [$update.config_update.write_set | versions | to_entries[] | select($before[.key] != .value) | .key] | few(20)}
+      # an update doesn't name the member that it removes
+      | if .changed | index(["Application"]) then .remaining = ($data.config.channel_group.groups.Application.groups // {} | keys) else . end
     elif $data.config then {members: [$data.config.channel_group.groups.Application.groups // {} | keys[]]}
     else {} end;
 .header as $header | .metadata.metadata as $metadata | .data.data as $all

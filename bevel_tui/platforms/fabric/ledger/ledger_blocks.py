@@ -213,7 +213,8 @@ def _describe_configuration(entry: JsonView, organizations: Mapping[str, str]) -
     signers = tuple(organizations.get(msp, msp) for msp in entry.texts("signers"))
     more = f" and {len(narrowest) - 1} more" if len(narrowest) > 1 else ""
     kind = f"configuration update: {narrowest[0]}{more}" if narrowest else "configuration update"
-    return kind, {"changed": tuple(narrowest), "signed by": signers}
+    members = tuple(organizations.get(msp, msp) for msp in entry.texts("remaining"))
+    return kind, {"changed": tuple(narrowest), "signed by": signers, "members": members}
 
 
 def _read_argument(text: str) -> str:

@@ -134,6 +134,8 @@ class _GroupReader:
         self._parts = BlockParts(names_by_msp(view.network))
         #: the next block to read in each channel
         self._starts = dict.fromkeys(group.channels, -query.blocks)
+        #: the height of each channel when a peer first responded
+        self._ends: dict[str, int] = {}
 
     async def follow(self) -> AsyncGenerator[NodeHeight | LedgerBlock]:
         """Yield blocks and height changes. When a pod exits, start another one where it left off."""
@@ -141,11 +143,11 @@ class _GroupReader:
             refusals: list[tuple[Organization, PodUnavailable]] = []
             for reader in self._group.readers:
                 try:
-                    async with aclosing(self._access.lines(self._make_command(reader))) as lines:
-                        async for line in lines:
-                            for item in self._read_line(reader, line):
-                                yield item
-                    break
+                    async with aclosing(self._run_pods(reader)) as items:
+                        async for item in items:
+                            yield item
+                    if self._query.follow or not self._list_unread():
+                        break
                 except PodUnavailable as error:
                     refusals.append((reader, error))
             all_refused = len(refusals) == len(self._group.readers)
@@ -157,6 +159,25 @@ class _GroupReader:
             if not self._query.follow:
                 return
             await self._access.pause(_RETRY_SECONDS if all_refused else 1.0)
+
+    async def _run_pods(self, reader: Organization) -> AsyncGenerator[NodeHeight | LedgerBlock]:
+        """Run a reader's pod, and another one if a long list of blocks is cut off by the pod's deadline."""
+        while True:
+            unread = self._list_unread()
+            async with aclosing(self._access.lines(self._make_command(reader))) as lines:
+                async for line in lines:
+                    for item in self._read_line(reader, line):
+                        yield item
+            if self._query.follow or self._list_unread() in ({}, unread):
+                return
+
+    def _list_unread(self) -> dict[str, int]:
+        """Return the next block of each channel that has more to read, or in which no peer has responded."""
+        unread = {}
+        for channel, start in self._starts.items():
+            if self._query.follow or channel not in self._ends or 0 <= start < self._ends[channel]:
+                unread[channel] = start
+        return unread
 
     def _report_refusals(self, refusals: Sequence[tuple[Organization, PodUnavailable]]) -> Iterator[NodeHeight]:
         for reader, refusal in refusals:
@@ -171,7 +192,7 @@ class _GroupReader:
         return follow_command(
             self._view,
             reader,
-            self._starts,
+            self._list_unread(),
             seconds=WATCH,
             since="" if since is None else datetime.fromtimestamp(since, UTC).strftime("%Y-%m-%dT%H:%M:%S"),
             follow=self._query.follow,
@@ -190,6 +211,7 @@ class _GroupReader:
         if "problem" in document:
             yield from self._heights.record_blocks_problem(peer, channel, document["problem"])
         elif "height" in document:
+            self._ends.setdefault(channel, document["height"])
             yield from self._heights.read_block(peer, channel, document["height"] - 1)
         elif (block := self._parts.add(document)) is not None:
             self._starts[channel] = block.number + 1
