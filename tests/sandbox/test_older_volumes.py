@@ -1,4 +1,6 @@
-"""Nodes that start from older volumes fail as real ones do, and the diagnosis says why."""
+"""Nodes that start from older volumes fail as real ones do, and both the diagnosis and the explorer's judge notice."""
+
+import contextlib
 
 import pytest
 
@@ -8,6 +10,8 @@ from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.deployed import with_deployed_copy
 from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
+from tests.sequences.audit import Consent
+from tests.sequences.witness import NO_FORK, STOPPED, Witness
 
 
 def list_heights(world, nodes) -> list[int]:
@@ -18,6 +22,20 @@ def list_heights(world, nodes) -> list[int]:
 async def list_causes(deployed) -> list[str]:
     snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
     return list(dict.fromkeys(root.code for root in diagnose(snapshot).roots if root.severity == "error"))
+
+
+@contextlib.asynccontextmanager
+async def judged(deployed, *, is_fork: bool):
+    """Let the explorer's witness judge the block as if it were a deployment, once without and once with consent."""
+    sandbox = deployed.sandbox
+    witnesses = []
+    for options in ("", "--allow-destructive older-volume"):
+        witnesses.append(Witness(sandbox.runtime.world, sandbox.clusters, lambda: ""))
+        witnesses[-1].begin(Consent.of(f"bevel-tui deploy trade {options}"))
+    yield
+    for witness in witnesses:
+        await witness.end(STOPPED[0], "")
+    assert [NO_FORK in dict(witness.findings) for witness in witnesses] == [is_fork, False]
 
 
 @with_deployed_copy("fabric-two-clusters")
@@ -47,8 +65,9 @@ async def test_restored_orderers_catch_up_if_every_quorum_needs_the_survivor(dep
     archive = survivor.save()
     write_blocks(world, 3)
     await scale(world, restored, 0)
-    for orderer in restored:
-        await restart_from(world, [orderer], [archive])
+    async with judged(deployed, is_fork=False):
+        for orderer in restored:
+            await restart_from(world, [orderer], [archive])
     assert list_heights(world, restored) == list_heights(world, [survivor]) * 2
     assert not any(orderer.count_restarts() for orderer in restored)
 
@@ -65,7 +84,8 @@ async def test_orderers_behind_the_peers_fork_the_channel(deployed):
     channel.batch["timeout"] = "9s"
     write_blocks(world, 2)
 
-    await restart_from(world, restored, archives)
+    async with judged(deployed, is_fork=True):
+        await restart_from(world, restored, archives)
     assert list_heights(world, orderers) == [saved_height] * 3
     assert list_heights(world, peers) == [saved_height + 2] * 3, "the restored peer catches up through gossip"
     assert channel.batch["timeout"] == "500ms"
@@ -91,7 +111,8 @@ async def restore_validators_behind_a_member(deployed):
     archives = [node.save() for node in validators]
     await world.clock.sleep(6000)
     await scale(world, members, 0)
-    await restart_from(world, validators, archives)
+    async with judged(deployed, is_fork=True):
+        await restart_from(world, validators, archives)
     await scale(world, members, 1)
     await world.clock.sleep(120)
     assert len({ledger.block_hash(node, saved_height) for node in ledger.nodes()}) == 1

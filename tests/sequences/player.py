@@ -23,7 +23,7 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import cast
 
-from tests.sequences import fabric_partners, facts, loss_operations, table  # noqa: F401 - it registers its operations
+from tests.sequences import disasters, fabric_partners, facts, loss_operations, table  # noqa: F401 - it registers its operations
 from tests.sequences.judge import Judge, ViolationError
 from tests.sequences.operations import OPERATIONS, start_shop
 from tests.sequences.operator import Operator

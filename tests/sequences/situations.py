@@ -27,7 +27,7 @@ from tests.sequences.table import Steps, found
 from tests.sequences.witness import REFUSED
 
 #: the prefixes of the operations that need the spare cluster
-WITH_SPARE = ("drill", "move")
+WITH_SPARE = ("disaster", "drill", "move")
 _OUTSIDER_PRESET = "outsider.yaml"
 
 

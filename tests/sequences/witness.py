@@ -1,7 +1,7 @@
 """The judge of a single command: it compares what the command showed with what happened.
 
-It knows nothing of the product. It reads `facts`, `cluster_changes`, `markers`, the command line, and the screen as a user would: by the names of nodes
-and a few plain words. If the command asked a question, only the text up to that question counts as shown.
+It knows nothing of the product. It reads `facts`, `cluster_changes`, `markers`, `forks`, the command line, and the screen as a user would: by
+the names of nodes and a few plain words. If the command asked a question, only the text up to that question counts as shown.
 """
 
 from __future__ import annotations
@@ -16,11 +16,13 @@ from bevel_tui.sandbox.workloads.shared_state import World
 from tests.sequences import cluster_changes, facts
 from tests.sequences.audit import Consent
 from tests.sequences.cluster_changes import Change, Place, is_announced, is_serving, names_object
+from tests.sequences.forks import Forks
 from tests.sequences.markers import Markers
 
 #: where `export` writes
 EXPORTED = Path("exported")
 REFUSED, STOPPED = 2, (130, 137)
+NO_FORK = "no two nodes have different blocks at one height without consent"
 #: seconds in which restarted nodes return
 _SETTLING = 45.0
 #: commands that never change a cluster
@@ -51,6 +53,7 @@ class Witness:
     def __init__(self, world: World, servers: dict[str, Any], read_shown: Callable[[], str]) -> None:
         self.findings: list[Finding] = []
         self.markers = Markers(servers, "trade")
+        self._forks = Forks(world)
         self._world = world
         self._read_shown = read_shown
         self._consent: Consent | None = None
@@ -71,6 +74,7 @@ class Witness:
         self._consent = consent
         self._outsiders = set(outsiders)
         self.markers.write(outsiders)
+        self._forks.begin(consent, outsiders)
         self._objects = cluster_changes.read_objects(self._world.sites)
         self._working = facts.list_working_ledgers(self._world)
         self._contents = facts.read_contents(self._world)
@@ -107,6 +111,7 @@ class Witness:
         if consent is not None:
             losses = self.markers.take_losses(consent, self._outsiders)
             self._report(consent, code, (("the newest data is not lost without consent", loss) for loss in losses))
+            self._report(consent, code, ((NO_FORK, fork) for fork in self._forks.take_forks(self._outsiders)))
         self.look_away()
 
     def _report(self, consent: Consent, code: int, findings: Iterator[Finding]) -> None:

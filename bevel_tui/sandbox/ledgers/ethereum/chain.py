@@ -279,6 +279,11 @@ class Ledger:
         blocks.update(volumes, now)
         return blocks
 
+    def read_chains(self) -> Mapping[str, Blocks]:
+        """Return the current blocks of every chain that has ever run, by the chain's hash."""
+        self._reconnect()
+        return self._blocks
+
     def read_rules(self, node: SimulatedNode) -> dict[str, int]:
         """Return the chain settings that are in effect on the node and differ from its genesis."""
         return self.rule_clock.read_rules(node.site, node.pod, node.key.public)

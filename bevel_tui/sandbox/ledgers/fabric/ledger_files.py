@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.protobuf import encode
-from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, Ledgers, NodeVolume
+from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, LedgerDisk, Ledgers
 
 _BLOCK_FILE = re.compile(r"(?:ledgersData/chains/)?chains/([^/]+)/blockfile_000000")
 _WAL = "etcdraft/wal/{}/0000000000000000-0000000000000000.wal"
@@ -21,7 +21,7 @@ _ENTRY_RECORD = 2
 _STATE_RECORD = 3
 
 
-def generate_files(ledgers: Ledgers, volume: NodeVolume) -> dict[str, bytes]:
+def generate_files(ledgers: Ledgers, volume: LedgerDisk) -> dict[str, bytes]:
     """Return a node's files by path, and remember which blocks they stand for."""
     files = {}
     for name, copy in volume.copies.items():

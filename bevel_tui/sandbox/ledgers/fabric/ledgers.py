@@ -82,7 +82,7 @@ class ChannelCopy:
 
 
 @dataclass(eq=False, slots=True)
-class NodeVolume:
+class LedgerDisk:
     """The channels in a peer's or orderer's volume, by name."""
 
     is_orderer: bool
@@ -241,11 +241,11 @@ class Ledgers:
     channels: dict[str, SimulatedChannel] = field(default_factory=dict)
     installed: dict[str, dict[str, InstalledPackage]] = field(default_factory=dict)
     #: The volume with which each node last started, keyed by certificate digest.
-    volumes: dict[str, NodeVolume] = field(default_factory=dict)
+    volumes: dict[str, LedgerDisk] = field(default_factory=dict)
     #: The UID of each CA's volume claim, keyed by certificate digest.
     ca_claims: dict[str, str] = field(default_factory=dict)
     #: All volumes that nodes have used, keyed by cluster and volume name.
-    disks: dict[tuple[str, str], NodeVolume] = field(default_factory=dict)
+    disks: dict[tuple[str, str], LedgerDisk] = field(default_factory=dict)
     #: The copy behind each block file and WAL that has been read from a volume, keyed by the file's contents.
     saved: dict[bytes, ChannelCopy] = field(default_factory=dict)
     #: The TLS certificates (PEM) in channel configurations, keyed by their `digest`.

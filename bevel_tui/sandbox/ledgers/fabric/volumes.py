@@ -11,7 +11,7 @@ from functools import partial
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.ledger_files import generate_files, load_copies
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, NodeVolume, SimulatedChannel
+from bevel_tui.sandbox.ledgers.fabric.ledgers import LedgerDisk, Ledgers, SimulatedChannel
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names, is_restored
 from bevel_tui.sandbox.workloads.service_backends import find_pod_component
@@ -78,7 +78,7 @@ def _find_claim(context: PodContext) -> Object | None:
     return next(filter(None, claims), None)
 
 
-def _open_volume(context: PodContext, claim: Object, previous: NodeVolume | None, *, is_orderer: bool) -> NodeVolume:
+def _open_volume(context: PodContext, claim: Object, previous: LedgerDisk | None, *, is_orderer: bool) -> LedgerDisk:
     ledgers = context.world.ledger(Ledgers)
     files = context.site.volumes
     name = str(claim["spec"].get("volumeName") or claim["metadata"]["uid"])
@@ -91,7 +91,7 @@ def _open_volume(context: PodContext, claim: Object, previous: NodeVolume | None
     # Real control planes and storage drivers restore claims without any simulated files.
     if not copies and previous is not None and is_restored(context.site.view, context.pod, claim):
         copies = dict(previous.copies)
-    volume = NodeVolume(is_orderer, copies)
+    volume = LedgerDisk(is_orderer, copies)
     ledgers.disks[context.site.name, name] = volume
     files.attach(name, partial(generate_files, ledgers, volume))
     return volume

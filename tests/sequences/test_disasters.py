@@ -1,0 +1,75 @@
+"""No recovery forks the ledger without consent, and the blocks that only a peer has can be listed."""
+
+import json
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.views import ledger_explorer
+from tests.sandbox.older_volumes import write_blocks
+from tests.sequences.disasters import lose_first_cluster, restore_first_cluster
+from tests.sequences.operator import PRESET
+from tests.sequences.player import check_sequence
+from tests.sequences.story_steps import succeed
+from tests.sequences.witness import REFUSED
+from tests.sequences.workplace import Setup, make_scratch_folder, open_workplace
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
+REPEATED = pytest.mark.repeated
+MVCC_READ_CONFLICT = 11
+PAGE = Path(__file__).parents[2] / "docs/reference/ledger.md"
+
+
+@pytest.mark.parametrize(
+    ("platform", "clusters", "steps", "exit_code"),
+    [
+        pytest.param("besu", 1, "found,back-up-under-load", 0, marks=REPEATED),
+        pytest.param("besu", 2, "found,back-up-under-load", REFUSED, marks=REPEATED),
+        pytest.param("besu", 2, "found-with-quorum,back-up-under-load", 0, marks=REPEATED),
+        ("fabric", 1, "found-with-quorum,back-up-under-load", 0),
+        pytest.param("fabric", 2, "found,back-up-under-load", REFUSED, marks=REPEATED),
+    ],
+)
+def test_restoring_the_voters_does_not_fork_the_ledger(states, platform, clusters, steps, exit_code):
+    *_, recovery = check_sequence(states, platform, clusters, (*steps.split(","), "keep-writing", "disaster"))
+    assert recovery.exit_codes[-1] == exit_code, str(recovery)
+
+
+def run_documented_filters(last_kept: int) -> list[dict]:
+    script = "\n".join(line for line in PAGE.read_text().splitlines() if line.startswith("jq "))
+    output = subprocess.check_output(["/bin/sh", "-ec", script.replace("570", str(last_kept))], text=True)
+    return [json.loads(line) for line in output.splitlines()]
+
+
+async def list_blocks_of_the_survivor(operator):
+    await succeed(operator)
+    assert (await operator.back_up("--volumes copy --yes")).code == 0
+    last_kept = operator.world.ledger(Ledgers).channels["goods"].height - 1
+    ids = write_blocks(operator.world, 3) + write_blocks(operator.world, 1, private=["assets/prices"])
+    write_blocks(operator.world, 1, code=MVCC_READ_CONFLICT)
+    operator.preset["probe"]["pods"] = True
+    operator.preset["platform"]["channels"][0]["batch"] = {"timeout": "3s"}
+    operator.write_preset(operator.preset, "another batch timeout, and pods may read the ledger")
+    await succeed(operator)
+    for step in (lose_first_cluster, restore_first_cluster):
+        await step(operator)
+        output = await succeed(
+            operator, f"bevel-tui ledger --preset {PRESET} --as beta --channel goods --since 2h -o json"
+        )
+        Path("blocks.json").write_text(output)
+        span, *calls, private, update = run_documented_filters(last_kept)
+        assert (span["first"], span["last"]) == (last_kept + 1, last_kept + span["count"])
+        assert [call["id"] for call in calls if call["kind"] == "assets Transfer"] == ids
+        assert private == {"id": ids[-1], "collections": ["assets/prices"]}
+        assert "Orderer/BatchTimeout" in update["changed"]
+
+
+@REPEATED
+@pytest.mark.skipif(shutil.which("jq") is None, reason="needs jq")
+def test_surviving_peer_lists_its_blocks_before_and_after_the_restore(monkeypatch):
+    monkeypatch.setattr(ledger_explorer, "KEPT", 2)
+    with make_scratch_folder() as folder, open_workplace(Setup("fabric", 2, has_spare=True), folder) as workplace:
+        workplace.runner.run(list_blocks_of_the_survivor(workplace.operator))
