@@ -241,6 +241,7 @@ class _CauseSearch:
             *MANUAL_CHANGE_CODES,
             *_NETWORK_CODES,
             *_DIVERGENCE_CODES,
+            "JOB-RESULT-GONE",
             "EXPOSED",
         } and not is_pod_unreachable_from_gateway(finding):
             yield from self._search(finding, is_last_resort=False)
