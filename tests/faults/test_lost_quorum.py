@@ -6,10 +6,12 @@ from pathlib import Path
 
 import pyrage
 import pytest
+import yaml
 
 from bevel_tui import api
 from bevel_tui.api.backup import save_network_volumes
 from bevel_tui.api.backup_files import RestoreOptions, restore_files
+from bevel_tui.network.load import parse
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
@@ -23,6 +25,7 @@ pytestmark = pytest.mark.timeout(400)
 
 KEY = pyrage.x25519.Identity.generate()
 SMALL = str(Path(__file__).with_name("small.yaml"))
+CENTRAL = str(Path(__file__).with_name("central_orderer.yaml"))
 SPREAD = str(Path(__file__).with_name("spread_orderers.yaml"))
 
 
@@ -46,7 +49,7 @@ class Disaster(Scene):
         )
         for backup in saved:
             api.publish_volumes(backup, folder)
-        return {backup.cluster: (backup, folder) for backup in saved}
+        return {key: (backup, folder) for backup in saved for key in (backup.cluster, backup.organization)}
 
     async def lose(self, *clusters):
         for cluster in clusters:
@@ -130,14 +133,43 @@ async def test_a_peer_without_an_older_copy_joins_again(deployed, tmp_path):
 
 
 @pytest.mark.repeated
+@with_deployed_copy(CENTRAL)
+async def test_changes_after_the_backup_are_named_and_made_again(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    nightly = await scene.back_up("nightly", "east", "west")
+    document = yaml.safe_load(Path(CENTRAL).read_text())
+    del document["organizations"][1]["fabric"]["users"]
+    del document["organizations"][2]
+    scene.network = parse(yaml.safe_dump(document))
+    await scene.recover(allow_destructive=("user/bakery/clerk", "shop"))
+    collection = {"name": "prices", "organizations": ["mill", "bakery"]}
+    chaincode = {"name": "bread", "external": {"image": "registry.example.test/bread:1"}, "collections": [collection]}
+    document["platform"]["chaincodes"] = [chaincode]
+    scene.network = parse(yaml.safe_dump(document))
+    await scene.recover()
+    await scene.lose("east")
+    (peer,) = find_nodes(scene.world, "peernode")
+    await scale(scene.world, [peer], 0)
+    await scene.delete_claims(peer)
+    for name in ("mill", "bakery"):
+        await scene.restore(*nightly[name])
+
+    notices = " ".join(event.text for event in await scene.recover() if event.type == "notice")
+    assert "private data in bread/prices, the removal of shop and the revocation of user bakery/clerk" in notices
+    channel = scene.world.ledger(Ledgers).channels["orders"]
+    assert (set(channel.members), set(channel.committed)) == ({"millMSP", "bakeryMSP"}, {"bread"})
+    assert channel.revocations["bakeryMSP"]
+
+
+@pytest.mark.repeated
 @with_deployed_copy(SPREAD)
 async def test_a_whole_fabric_network_returns_from_one_busy_backup(deployed, tmp_path):
     scene = Disaster(deployed, tmp_path)
     earlier = scene.read_channels()
     nightly = await scene.back_up("nightly", "east", "west", busy=True)
     await scene.lose("east", "west")
-    for files in nightly.values():
-        await scene.restore(*files)
+    for name in ("mill", "bakery"):
+        await scene.restore(*nightly[name])
     await scene.recover()
     scene.check_continued(earlier)
 

@@ -14,7 +14,7 @@ from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
-from bevel_tui.platforms.common.checks import HeightReader
+from bevel_tui.platforms.common.checks import LedgerRecovery
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
@@ -28,17 +28,17 @@ _FAILURES = (ApiError, BevelError, LedgerUnreadable, ProbeError, OSError)
 
 async def read_newest_blocks(clusters: Mapping[str, ConnectedCluster], question: NewestBlocks) -> NodeReadings:
     """Query the nodes concurrently. Those that don't respond are omitted."""
-    reader = platform(question.network.platform.type).checks().heights
-    if reader is None:
+    recovery = platform(question.network.platform.type).checks().recovery
+    if recovery is None:
         return {}
 
     async def read_node(step: ReleaseStep) -> Sequence[LedgerMetrics] | None:
-        for endpoint in (one for one in step.endpoints if one.probe == reader.probe):
+        for endpoint in (one for one in step.endpoints if one.probe == recovery.probe):
             if step.managed and step.cluster in clusters:
                 with suppress(*_FAILURES):
-                    return await _read_forwarded(clusters[step.cluster], question, reader, step, endpoint)
+                    return await _read_forwarded(clusters[step.cluster], question, recovery, step, endpoint)
             with suppress(*_FAILURES):
-                return await _read_public(clusters, question, reader, endpoint)
+                return await _read_public(clusters, question, recovery, endpoint)
         return None
 
     steps = [step for step in select_releases(question.plan.steps) if step.id in question.nodes]
@@ -50,25 +50,25 @@ async def read_newest_blocks(clusters: Mapping[str, ConnectedCluster], question:
 
 
 async def _read_forwarded(
-    access: ConnectedCluster, question: NewestBlocks, reader: HeightReader, step: ReleaseStep, endpoint: Endpoint
+    access: ConnectedCluster, question: NewestBlocks, recovery: LedgerRecovery, step: ReleaseStep, endpoint: Endpoint
 ) -> Sequence[LedgerMetrics]:
     seconds = question.network.probe.timeout
-    forwarding = access.client.forward_port(str(step.namespace), f"{list_ledger_sets(step)[0].name}-0", reader.port)
+    forwarding = access.client.forward_port(str(step.namespace), f"{list_ledger_sets(step)[0].name}-0", recovery.port)
     async with asyncio.timeout(2 * seconds), forwarding as port:
         target = Target("localhost", port, "127.0.0.1", Dialer(), seconds)
-        return await reader.read(NodeAccess(replace(endpoint, protocol="http"), target))
+        return await recovery.read_blocks(NodeAccess(replace(endpoint, protocol="http"), target))
 
 
 async def _read_public(
-    clusters: Mapping[str, ConnectedCluster], question: NewestBlocks, reader: HeightReader, endpoint: Endpoint
+    clusters: Mapping[str, ConnectedCluster], question: NewestBlocks, recovery: LedgerRecovery, endpoint: Endpoint
 ) -> Sequence[LedgerMetrics] | None:
     # Only this endpoint is looked up, because the names and addresses of a lost cluster may not exist.
     steps = []
     for step in question.plan.steps:
         steps.append(replace(step, endpoints=_select_endpoint(step, endpoint)) if isinstance(step, CheckStep) else step)
     ledger = ClusterLedger(question.network, replace(question.plan, steps=tuple(steps)), clusters)
-    node = next((node for node in await ledger.nodes(reader.probe) if node.target), None)
-    return None if node is None else await reader.read(node)
+    node = next((node for node in await ledger.nodes(recovery.probe) if node.target), None)
+    return None if node is None else await recovery.read_blocks(node)
 
 
 def _select_endpoint(check: CheckStep, endpoint: Endpoint) -> tuple[Endpoint, ...]:

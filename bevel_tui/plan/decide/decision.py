@@ -128,6 +128,8 @@ class ReturningNodes:
 
     #: whether any voter starts on an empty or older volume
     has_returning_voters: bool = False
+    #: whether a channel continues from a backup, and so loses its later changes
+    is_rewound: bool = False
     #: the copying between volumes that precedes all steps
     transfers: tuple[ChainTransfer, ...] = ()
     #: by the ID of a step that starts voters: what it waits for, and the steps that must finish first

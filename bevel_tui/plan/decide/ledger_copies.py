@@ -146,10 +146,16 @@ def _list_joins(proposal: Proposal, step: ReleaseStep) -> list[ReleaseStep]:
 
 def _is_join_lost(running: ObservedState, join: ReleaseStep, orderer: ReleaseStep) -> bool:
     """Return whether an orderer's volume was created after the Job that joined it to a channel."""
-    names = {ref.name for ref in (*list_rendered(join, "Job"), *join.earlier_hooks)}
-    jobs = map(Workload, running.list(join.cluster, "batch/v1", "Job", join.namespace))
     created = max(claim.meta.text("creationTimestamp") for claim in list_ledger_claims(running, orderer))
-    return any("" < job.status.text("completionTime") < created for job in jobs if job.name in names)
+    return any(time < created for time in read_completion_times(running, join).values())
+
+
+def read_completion_times(running: ObservedState, step: ReleaseStep) -> dict[str, str]:
+    """Return the completion time of each of a release's Jobs, by name."""
+    names = {ref.name for ref in (*list_rendered(step, "Job"), *step.earlier_hooks)}
+    jobs = map(Workload, running.list(step.cluster, "batch/v1", "Job", step.namespace))
+    times = ((job.name, job.status.text("completionTime")) for job in jobs if job.name in names)
+    return {name: time for name, time in times if time}
 
 
 def _describe_copy(proposal: Proposal, facts: PermanentFacts, node: LedgerNode, step: ReleaseStep) -> LedgerCopy:
@@ -279,8 +285,8 @@ def _add_block(
 
 def _list_outsiders(facts: PermanentFacts, service: Service) -> list[LedgerCopy]:
     """Return the partners, and the voters that only the ledger lists. None of them can be queried."""
-    reader = platform(facts.applied.platform.type).checks().heights
-    names = reader.list_partners(facts.applied, service.channel) if reader else ()
+    recovery = platform(facts.applied.platform.type).checks().recovery
+    names = recovery.list_partners(facts.applied, service.channel) if recovery else ()
     partners = [LedgerNode(name, "", "", name, PARTNER, managed=False) for name in names]
     unlisted = [node for node in service.quorum.list_nodes() if not node.organization]
     return [LedgerCopy(node) for node in (*unlisted, *partners)]
@@ -288,7 +294,7 @@ def _list_outsiders(facts: PermanentFacts, service: Service) -> list[LedgerCopy]
 
 def _choose_stage_size(facts: PermanentFacts) -> int:
     """Return a size below the genesis block's quorum, which is the one that validators with empty volumes follow."""
-    if platform(facts.applied.platform.type).checks().heights is None:
+    if platform(facts.applied.platform.type).checks().recovery is None:
         return 0
     sizes = [service.quorum.needed - 1 for service in list_services(facts.founding) if service.kind == "consensus"]
     return max([1, *sizes])

@@ -87,6 +87,13 @@ class StartVerdict:
         return [voter for voter in self.voters if voter.is_returning]
 
     @property
+    def rewinds_to(self) -> str:
+        """The time of the backup that a channel continues from, or "" if an orderer has kept a longer log."""
+        if not self.is_raft or any(voter.volume == "kept" for voter in _list_leading_orderers(self)):
+            return ""
+        return max((voter.backup for voter in self.returning), default="")
+
+    @property
     def is_raft(self) -> bool:
         """Whether the voters replicate blocks through a leader."""
         return bool(self.service.channel)
@@ -160,7 +167,7 @@ def _find_danger(
     if verdict.is_raft:
         restored = [voter for voter in _list_first_voters(verdict) if voter.is_returning and voter.volume == "restored"]
         positions = {voter.position for voter in restored}
-        if len(restored) > 1 and not _has_leading_orderer(verdict) and (None in positions or len(positions) > 1):
+        if len(restored) > 1 and not _list_leading_orderers(verdict) and (None in positions or len(positions) > 1):
             return "unequal-copies", restored
         peers = [copy for copy in ahead if copy not in verdict.voters and copy.node.managed and copy.state != "stopped"]
         if peers and not unread:
@@ -214,16 +221,16 @@ def _select_observable(copies: Iterable[LedgerCopy]) -> tuple[LedgerCopy, ...]:
     return tuple(copy for copy in copies if copy.block is not None or copy.state == "starting")
 
 
-def _has_leading_orderer(verdict: StartVerdict) -> bool:
-    """Return whether an orderer may be ahead of the returning ones. Its Raft log can be, even at the same block."""
+def _list_leading_orderers(verdict: StartVerdict) -> list[LedgerCopy]:
+    """Return the orderers that may be ahead of the returning ones. A Raft log can be, even at the same block."""
     returning_block = _find_highest(verdict.returning)
-    return any(voter.block is None or voter.block >= returning_block for voter in _list_present_voters(verdict))
+    return [voter for voter in _list_present_voters(verdict) if voter.block is None or voter.block >= returning_block]
 
 
 def _plan_orderer_stages(verdict: StartVerdict) -> list[StartStage]:
     first = _list_present_voters(verdict)
     behind = sorted(verdict.returning, key=lambda voter: (voter.volume == "empty", -(voter.block or 0)))
-    if not _has_leading_orderer(verdict):
+    if not _list_leading_orderers(verdict):
         sources = [voter for voter in behind if voter.volume != "empty" and voter.block in (None, verdict.block)]
         if not sources:
             return []

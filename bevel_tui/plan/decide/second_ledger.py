@@ -9,7 +9,9 @@ from bevel_tui.plan.decide.ledger_copies import PARTNER, VoterStarts, check_vote
 from bevel_tui.plan.decide.newest_block import Danger, LedgerCopy, StartVerdict
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
+from bevel_tui.plan.observed.stored_records import find_applied_network
 from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.enumerations import join_names
@@ -57,20 +59,33 @@ def needs_deployment(node_id: str, proposal: Proposal) -> bool:
     return False
 
 
-def announce_starts(starts: VoterStarts) -> list[Effect]:
-    """Return the effects that show the copying between volumes, and the dangers that the user accepted."""
+def announce_starts(proposal: Proposal, starts: VoterStarts) -> list[Effect]:
+    """Return the effects that show the copying between volumes, what is undone, and the accepted dangers."""
     effects = []
     for transfer in starts.transfers:
         effects.append(make_effect("blocks-copied", transfer.target.step.release, transfer.describe().rstrip(".")))
     for verdict in starts.verdicts:
+        name = verdict.service.name
+        if verdict.rewinds_to:
+            effects.append(make_effect("ledger-rewinds", name, _describe_rewind(proposal, verdict), "warning"))
         if verdict.danger:
             sentence = (
-                f"{verdict.service.name} continues without any newer blocks of {_join_nodes(verdict.holders)}. "
-                "Their transactions, private data, revocations and removals are undone, and a node that has them "
-                "cannot follow the ledger (docs/reference/recovery.md)"
+                f"{name} may continue without the newer blocks of {_join_nodes(verdict.holders)}. "
+                "A node that has such blocks cannot follow the ledger (docs/reference/recovery.md)"
             )
-            effects.append(make_effect(OLDER_VOLUME, verdict.service.name, sentence, "warning"))
+            effects.append(make_effect(OLDER_VOLUME, name, sentence, "warning"))
     return effects
+
+
+def _describe_rewind(proposal: Proposal, verdict: StartVerdict) -> str:
+    """Name what a channel loses, by comparing the preset with the one that was restored along with the orderers."""
+    network = proposal.network
+    recovery = platform(network.platform.type).checks().recovery
+    records = proposal.running.records_in(verdict.returning[0].node.cluster)
+    saved = find_applied_network(network.name, [records]) or network
+    undone = recovery.list_undone(saved, network, verdict.service.channel) if recovery else ()
+    losses = join_names(["any later transactions", *undone])
+    return f"{verdict.service.name} continues from the backup of {verdict.rewinds_to}, without {losses}"
 
 
 def _describe_danger(proposal: Proposal, verdict: StartVerdict) -> Effect:

@@ -101,15 +101,22 @@ class HealthChecks(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class HeightReader:
-    """How to query a node for its newest blocks, at its endpoint with this `probe` or at this `port` of its pod."""
+class LedgerRecovery:
+    """What a deployment needs to know to bring back voters that have lost data.
+
+    A node reports its newest blocks at its endpoint with this `probe`, and at this `port` of its pod.
+    """
 
     probe: str
     port: int
-    read: Callable[[NodeAccess], Awaitable[Sequence[LedgerMetrics]]]
+    read_blocks: Callable[[NodeAccess], Awaitable[Sequence[LedgerMetrics]]]
     """Returns one entry for each channel that the node has joined. Raises ProbeError."""
     list_partners: Callable[[Network, str], Iterable[str]]
     """Returns the names of the partners that hold a channel's blocks, but cannot be queried."""
+    list_undone: Callable[[Network, Network, str], Sequence[str]] = lambda saved, current, channel: ()
+    """Names what a channel loses if it goes back to a backup. It takes the backup's preset and the current one."""
+    transaction_charts: frozenset[str] = frozenset()
+    """The charts whose Jobs must run again if the ledger goes back to a time before they ran."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -143,7 +150,7 @@ class Checks:
 
     After a deployment, failed checks are retried for at least this long, unless the preset sets `probe.retry`.
     """
-    heights: HeightReader | None = None
+    recovery: LedgerRecovery | None = None
     """Set if nodes report their newest blocks, which lets voters that have lost data start in stages."""
     round_timers: Callable[[Network], RoundTimers] | None = None
     """Set if validators spread over several clusters keep increasing their round timeouts while they have no quorum."""

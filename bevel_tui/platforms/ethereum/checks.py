@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
-from bevel_tui.platforms.common.checks import Checks, HeightReader, ReachedNode, RoundTimers
+from bevel_tui.platforms.common.checks import Checks, LedgerRecovery, ReachedNode, RoundTimers
 from bevel_tui.platforms.ethereum import exposure, pod_checks, pod_transaction, private_transaction
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import (
@@ -206,7 +206,7 @@ def _describe_round_timers(network: Network) -> RoundTimers:
 
 CHECKS = Checks(
     start=START,
-    heights=HeightReader(RPC, HTTP_PORT, _read_height, _list_partners),
+    recovery=LedgerRecovery(RPC, HTTP_PORT, _read_height, _list_partners),
     round_timers=_describe_round_timers,
     probes={
         RPC: ProtocolProbe(partial(_probe_node, json_rpc)),

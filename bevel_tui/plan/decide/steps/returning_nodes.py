@@ -12,8 +12,15 @@ from collections.abc import Container, Sequence
 from dataclasses import replace
 
 from bevel_tui.plan.decide import second_ledger
-from bevel_tui.plan.decide.decision import Decision, LedgerWait, OrderersWithLostBlocks, ReturningNodes, pair_releases
-from bevel_tui.plan.decide.ledger_copies import CATCHING_UP, list_join_steps, list_ledger_claims
+from bevel_tui.plan.decide.decision import (
+    Decision,
+    LedgerWait,
+    LostResults,
+    OrderersWithLostBlocks,
+    ReturningNodes,
+    pair_releases,
+)
+from bevel_tui.plan.decide.ledger_copies import CATCHING_UP, list_join_steps, list_ledger_claims, read_completion_times
 from bevel_tui.plan.decide.newest_block import LedgerCopy, StartStage, StartVerdict
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.lost_objects import find_lost_results
@@ -21,6 +28,7 @@ from bevel_tui.plan.observed.node_roles import find_consensus_container, find_lo
 from bevel_tui.plan.observed.observed_state import ObservedState, select_each
 from bevel_tui.plan.observed.step_questions import LastLogLines
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.steps import ReleaseStep
 
@@ -28,10 +36,12 @@ from bevel_tui.records.steps import ReleaseStep
 def plan_returns(proposal: Proposal) -> Proposal:
     """Record in the proposal what must happen before nodes can start without their previous data."""
     decisions = _accept_lost_keys(proposal)
-    lost = find_lost_results(proposal, decisions)
+    starts = second_ledger.find_voter_starts(proposal)
+    backup_time = min(filter(None, (verdict.rewinds_to for verdict in starts.verdicts)), default="")
+    undone_jobs = _find_undone_jobs(proposal, backup_time) if backup_time else {}
+    lost = LostResults({**undone_jobs, **find_lost_results(proposal, decisions).jobs})
     for step_id in lost.jobs:  # these steps must run
         decisions[step_id] = replace(decisions[step_id], ready=False)
-    starts = second_ledger.find_voter_starts(proposal)
     returning_ids = {voter.node.id for verdict in starts.verdicts for voter in verdict.returning}
     waits: defaultdict[str, tuple[LedgerWait, ...]] = defaultdict(tuple)
     for verdict in starts.verdicts:
@@ -40,6 +50,7 @@ def plan_returns(proposal: Proposal) -> Proposal:
                 waits[step_id] += (wait,)
     returning = ReturningNodes(
         has_returning_voters=bool(returning_ids),
+        is_rewound=bool(backup_time),
         transfers=starts.transfers,
         waits=dict(waits),
         after={step_id: _list_earlier_steps(proposal, step_id, own) for step_id, own in waits.items()},
@@ -47,7 +58,7 @@ def plan_returns(proposal: Proposal) -> Proposal:
         forgetful=_plan_leader_reset(proposal, returning_ids),
         lost=lost,
     )
-    effects = (*proposal.effects, *second_ledger.announce_starts(starts))
+    effects = (*proposal.effects, *second_ledger.announce_starts(proposal, starts))
     return replace(proposal, decisions=decisions, returning=returning, effects=effects)
 
 
@@ -60,6 +71,19 @@ def _accept_lost_keys(proposal: Proposal) -> dict[str, Decision]:
         if decision.action == "none" and is_accepted:
             decisions[step.id] = replace(decision, ready=True)
     return decisions
+
+
+def _find_undone_jobs(proposal: Proposal, backup_time: str) -> dict[str, tuple[str, ...]]:
+    """Return the Jobs of unchanged releases that wrote to the ledger after the backup, by step ID."""
+    recovery = platform(proposal.network.platform.type).checks().recovery
+    charts = recovery.transaction_charts if recovery else ()
+    undone = {}
+    for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
+        if step.chart in charts and decision.action == "none" and step.organization not in proposal.other_names:
+            completed = read_completion_times(proposal.running, step)
+            if any(time >= backup_time for time in completed.values()):
+                undone[step.id] = tuple(completed)
+    return undone
 
 
 def _find_starting_step(proposal: Proposal, verdict: StartVerdict, copy: LedgerCopy) -> ReleaseStep:

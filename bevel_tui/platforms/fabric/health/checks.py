@@ -6,7 +6,7 @@ import json
 from functools import partial
 
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
-from bevel_tui.platforms.common.checks import Checks, HeightReader
+from bevel_tui.platforms.common.checks import Checks, LedgerRecovery
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.pod_commands import PodRunner
 from bevel_tui.platforms.common.quorums import LedgerNode
@@ -16,6 +16,7 @@ from bevel_tui.platforms.fabric.health.probes import fabric_operations, probe_ca
 from bevel_tui.platforms.fabric.health.relay import describe_relay
 from bevel_tui.platforms.fabric.health.transaction import prove
 from bevel_tui.platforms.fabric.names import chaincodes, channels, list_partners, split_by_channel
+from bevel_tui.platforms.fabric.rewinds import TRANSACTION_CHARTS, list_undone_changes
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
 from bevel_tui.reachability.ledger_probes import ProtocolProbe
 from bevel_tui.reachability.probe_pod.service_checks import PodProbe, ResponseResult, unhealthy_component
@@ -106,7 +107,7 @@ CHECKS = Checks(
     compare=(compare_nodes,),
     common=describe_channels,
     node_metrics=_describe_metrics,
-    heights=HeightReader(OPERATIONS, 9443, _read_heights, list_partners),
+    recovery=LedgerRecovery(OPERATIONS, 9443, _read_heights, list_partners, list_undone_changes, TRANSACTION_CHARTS),
     pod_transaction=prove,
     exposure_probes={OPERATIONS: probe_log_level},
     find_exposures=find_exposures,
