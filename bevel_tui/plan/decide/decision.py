@@ -13,7 +13,7 @@ from bevel_tui.plan.decide.repair_table import Repair
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.release_revision import Record
-from bevel_tui.records.steps import Correction, ObjectRef, ReleaseStep, Step
+from bevel_tui.records.steps import Correction, ReleaseStep, Step
 
 Action = Literal["none", "create", "update", "install", "upgrade", "adopt", "repair", "refuse"]
 
@@ -84,14 +84,9 @@ def will_change(step: Step | None, decisions: Mapping[str, Decision]) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class LostResults:
-    """Job results that were lost together with a volume.
-
-    `jobs` lists the Jobs to rerun, by step ID. `emptied` lists the StatefulSets that have new volumes, each with its
-    cluster.
-    """
+    """Job results that were lost together with a volume. `jobs` lists the Jobs to rerun, by step ID."""
 
     jobs: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    emptied: frozenset[tuple[str, ObjectRef]] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)

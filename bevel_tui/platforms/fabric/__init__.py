@@ -122,7 +122,7 @@ PLATFORM = Platform(
     only_in_volumes={
         "fabric-ca-server": {"": "users and revocations registered with the CA"},
         "fabric-peernode": {"": "private data that no other organization has"},
-        "fabric-orderernode": {"": "the channels, if half or more of the orderers are lost"},
+        "fabric-orderernode": {"": "the channels, if all orderers are lost"},
     },
     first_chart_versions={"fabric-orderernode": (1, 1, 0), "fabric-peernode": (1, 1, 0)},
     volumes={

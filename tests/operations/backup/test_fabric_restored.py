@@ -108,12 +108,10 @@ async def test_restored_organization_joins_its_channel_and_chaincode_again(tmp_p
             assert f"Rerunning Job carrier-net/{job} because the volume" in texts(events)
         assert "Rerunning Job" not in texts(await deploy(wanted, kubeconfig))
 
-        # most orderers return without the channel's blocks, which carrier's peer has
+        # most orderers return without the channel's blocks, and get them from carrier's orderer
         await lose(wanted, 0, kubeconfig)
-        refused = (await deploy(wanted, kubeconfig))[-1]
-        assert isinstance(refused, RunFinished) and refused.exit_code == 2
-        assert "but orderer-carrier-1 in cluster west has the old ledger" in str(refused.error)
-        assert "bevel-tui restore FILE" in str(refused.remedy)
+        last = (await deploy(wanted, kubeconfig))[-1]
+        assert isinstance(last, RunFinished) and last.exit_code == 0, last
 
 
 @pytest.mark.repeated

@@ -42,14 +42,13 @@ def make_proposal(step: ReleaseStep, job: str, claim: str, claimed: str) -> Any:
     [
         ("data-fabric-peernode-peer0-0", "2026-01-01T10:00:00Z", ()),
         ("data-fabric-peernode-peer0-0", "2026-01-03T10:00:00Z", ("joinchannel-peer0-all",)),
-        ("data-fabric-peernode-peer01-0", "2026-01-03T10:00:00Z", ()),
+        ("data-fabric-peernode-peer01-0", "2026-01-01T10:00:00Z", ("joinchannel-peer0-all",)),
     ],
 )
-def test_job_runs_again_if_its_volume_is_newer(claim: str, claimed: str, jobs: tuple[str, ...]) -> None:
+def test_job_runs_again_if_its_volume_is_newer_or_missing(claim: str, claimed: str, jobs: tuple[str, ...]) -> None:
     proposal = make_proposal(JOIN, "joinchannel-peer0-all", claim, claimed)
     found = find_lost_results(proposal, {JOIN.id: NOTHING})
     assert found.jobs == ({JOIN.id: jobs} if jobs else {})
-    assert found.emptied == ({("west", PEER)} if jobs else frozenset())
     proposal.decisions, proposal.returning = {JOIN.id: NOTHING}, ReturningNodes(lost=found)
     assert list_repairs(proposal).keys() == found.jobs.keys()
 

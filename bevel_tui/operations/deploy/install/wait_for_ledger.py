@@ -151,7 +151,7 @@ def _describe_stalled_sync(ctx: RunContext, wait: LedgerWait, lagging: Sequence[
     ]
     remedy = "Check whether the nodes can reach each other (bevel-tui check)."
     if verdict.is_raft:
-        remedy += " Every surviving orderer must be running. If one is lost too, delete its claim. Then deploy again."
+        remedy += " Every surviving orderer must be running. If one cannot be repaired, scale it to 0, save its volume and delete its claim. Then deploy again."
     else:
         remedy += " A node never dials a peer whose hostname did not resolve when the node started. In that case, "
         if restarts:

@@ -10,15 +10,15 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from bevel_tui.plan.decide.decision import Decision, LostResults, pair_releases
+from bevel_tui.plan.decide.ledger_copies import read_completion_times
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.reissued_certificates import list_reissued
 from bevel_tui.plan.observed.handoff_copies import find_handoff_copy
 from bevel_tui.plan.observed.mounted_objects import MountedObject, find_mounted, list_necessary_keys, read_secret_data
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, select_each
 from bevel_tui.plan.observed.volume_marks import is_claim_of
-from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.objects import KubeObject, Object, Workload
+from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 
@@ -79,32 +79,20 @@ def find_deleted(running: ObservedState, step: ReleaseStep) -> tuple[MountedObje
 def find_lost_results(proposal: Proposal, decisions: Mapping[str, Decision]) -> LostResults:
     """Find completed Jobs whose results were lost because a volume was replaced.
 
-    A result is lost if a volume that should hold it (`ReleaseStep.stores_in`) was created after the Job finished.
+    A result is lost if a volume that should hold it (`ReleaseStep.stores_in`) is missing, or newer than the Job.
     """
     steps = [step for step in _list_unchanged(proposal, decisions) if step.managed and step.stores_in]
     jobs_to_repeat: dict[str, tuple[str, ...]] = {}
-    emptied: set[tuple[str, ObjectRef]] = set()
-    for step, completed in pair_each(lambda step: _read_completion_times(proposal.running, step), steps):
+    for step, completed in pair_each(lambda step: read_completion_times(proposal.running, step), steps):
         claims = proposal.running.namespace(step.cluster, step.namespace).claims
-        newer = {
-            ref for ref in step.stores_in if completed and _find_newest_claim(claims, ref) > min(completed.values())
-        }
-        if newer:
+        created = [_find_newest_claim(claims, ref) for ref in step.stores_in]
+        if completed and any(not time or time > min(completed.values()) for time in created):
             jobs_to_repeat[step.id] = tuple(completed)
-            emptied |= {(step.cluster, ref) for ref in newer}
-    return LostResults(jobs_to_repeat, frozenset(emptied))
+    return LostResults(jobs_to_repeat)
 
 
 def _list_unchanged(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:
     return [step for step, decision in pair_releases(proposal.plan.steps, decisions) if decision.action == "none"]
-
-
-def _read_completion_times(running: ObservedState, step: ReleaseStep) -> dict[str, str]:
-    """Return the completion time of each of a release's Jobs, by name."""
-    names = {ref.name for ref in (*list_rendered(step, "Job"), *step.earlier_hooks)}
-    jobs = map(Workload, running.list(step.cluster, "batch/v1", "Job", step.namespace))
-    times = ((job.name, job.status.text("completionTime")) for job in jobs if job.name in names)
-    return {name: time for name, time in times if time}
 
 
 def _find_newest_claim(claims: Iterable[Object], stateful_set: ObjectRef) -> str:
