@@ -174,10 +174,20 @@ def plan_with_original_genesis(
     genesis = identify_release(network, first, releases(network, first)[0].name)
     as_founded = with_validators(network, first, validators_of(recorded_state.founding))
     founded = network.model_copy(update={"organizations": (as_founded, *network.organizations[1:])})
-    original = next(step for step in plan_steps(founded, {**p2p_ports(founded), **ports}) if step.id == genesis)
-    steps = plan_steps(network, ports)
-    current = next(step for step in steps if step.id == genesis)
-    if list_voters(recorded_state, network) and isinstance(original, ReleaseStep) and isinstance(current, ReleaseStep):
-        # Only Bevel's voting chart still needs the objects of a validator that has left.
-        original = replace(original, produces=tuple(each for each in original.produces if each in current.produces))
-    return [original if step.id == genesis else step for step in steps]
+    founding_steps = plan_steps(founded, {**p2p_ports(founded), **ports})
+    original = next(step for step in founding_steps if step.id == genesis)
+    if first.name in recorded_state.created and list_voters(recorded_state, network):
+        original = _omit_node_objects(original, founding_steps)
+    return [original if step.id == genesis else step for step in plan_steps(network, ports)]
+
+
+def _omit_node_objects(genesis: Step, steps: Sequence[Step]) -> Step:
+    """Leave the validators' keys and addresses to their own releases, so that a validator can return with a new key.
+
+    This is not possible with Bevel's voting chart, which keeps reading the address of a validator that has left.
+    """
+    if not isinstance(genesis, ReleaseStep):
+        return genesis
+    nodes = [step for step in steps if isinstance(step, ReleaseStep) and step is not genesis]
+    node_refs = {product.ref for node in nodes if node.cluster == genesis.cluster for product in node.produces}
+    return replace(genesis, produces=tuple(product for product in genesis.produces if product.ref not in node_refs))
