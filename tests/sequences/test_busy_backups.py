@@ -176,3 +176,28 @@ async def restore_only_validator(operator, options):
 @pytest.mark.parametrize("options", [pytest.param("", marks=pytest.mark.repeated), "--without-volumes"])
 def test_only_validator_continues_from_the_newer_copy_of_a_member(options):
     play("besu", 1, restore_only_validator, options)
+
+
+async def restore_four_validators(operator):
+    document = copy.deepcopy(operator.preset)
+    document["organizations"][0][operator.platform]["validators"] = 4
+    operator.write_preset(document, "four validators")
+    await succeed(operator.deploy())
+    await operator.wait(130)
+    await back_up(operator, "nightly")
+    await lose_east(operator)
+    await restore(operator, "nightly", "alpha")
+    await restore(operator, "nightly", "beta")
+    heights = read_heights(operator, "validator")
+    assert len(heights) == 4 and min(heights) > 1
+    if operator.platform == "besu":  # an idle GoQuorum chain has only one block a minute
+        assert min(heights) < max(heights)
+
+    await succeed(operator.deploy())
+    await succeed(operator.run(f"bevel-tui status {PRESET}"))
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("platform", ["besu", "quorum"])
+def test_four_validators_are_restored_without_consent(platform):
+    play(platform, 1, restore_four_validators)

@@ -7,6 +7,7 @@ recorded as having no blocks of that chain, so the next run repeats an interrupt
 
 from __future__ import annotations
 
+import posixpath
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
@@ -86,9 +87,12 @@ async def transfer_chain(network: Network, transfer: ChainTransfer, source: Volu
     new_files = await _verify_files(network, source, transfer.source, channel, transfer.position)
     obsolete = [*new_files.derived_paths, *new_files.paths]
     old_position = transfer.target.positions[channel]
-    if old_position != _NO_BLOCKS:
+    if old_position == _NO_BLOCKS:
+        old_files = (await find_chains(target, network, claim)).get(channel)
+    else:
         old_files = await _verify_files(network, target, transfer.target, channel, old_position)
-        if old_files.paths[0] != new_files.paths[0]:
+    if old_files is not None:
+        if not _has_same_layout(old_files, new_files):
             raise _build_layout_error(transfer, new_files, old_files)
         obsolete += old_files.paths
     await _update_position(target, transfer, _NO_BLOCKS)
@@ -98,6 +102,10 @@ async def transfer_chain(network: Network, transfer: ChainTransfer, source: Volu
     await _require_stopped(source, transfer.source)
     await _verify_files(network, target, transfer.target, channel, transfer.position)
     await _update_position(target, transfer, transfer.position)
+
+
+def _has_same_layout(old_files: ChainFiles, new_files: ChainFiles) -> bool:
+    return all(posixpath.dirname(path) in new_files.paths for path in (*old_files.block_files, *old_files.raft_files))
 
 
 async def _verify_files(

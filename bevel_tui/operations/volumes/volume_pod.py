@@ -90,7 +90,7 @@ class VolumePod:
                     chunk = bytearray()
                     while len(chunk) < _CHUNK_SIZE and (part := await read()):
                         chunk += part
-                    await stream.write(b"%d\n%b" % (len(chunk), chunk))
+                    await stream.write(b"%d\n%b" % (len(chunk), bytes(chunk)))
                     if not chunk:
                         return
 

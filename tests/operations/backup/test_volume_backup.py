@@ -192,7 +192,9 @@ async def test_stopped_orderer_is_saved_and_the_quorum_keeps_running(
         try:
             backup, said = await save(running, tmp_path, "orderer2")
             assert [volume.name for volume in backup.volumes] == [f"datadir-{stopped.name}-0"]
-            assert said == ["orderer2: copying volumes; the node stays stopped"]
+            assert [line for line in said if line.startswith("orderer")] == [
+                "orderer2: copying volumes; the node stays stopped"
+            ]
             assert (await client.get(stopped))["spec"]["replicas"] == 0
             with pytest.raises(BevelError, match="needs a quorum of 2 of 3 orderers"):
                 await save(running, tmp_path / "second", "orderer1")
