@@ -52,7 +52,7 @@ NETWORKS = {
     "unhardened": {
         "platform": {"type": "quorum"},
         "gateway": {"type": "none"},
-        "organizations": [{"name": "alpha", "cluster": "east", "quorum": {"validators": 1, "members": 0}}],
+        "organizations": [{"name": "alpha", "cluster": "east", "quorum": {"validators": 4, "members": 0}}],
     },
     "external-dns": {"dns": {"mode": "external-dns"}},
     "validators": {"organizations": [{**_ALPHA, "besu": {"validators": 4, "members": 0}}]},
@@ -153,6 +153,7 @@ def _keep_letters(text: str) -> str:
 def require_proper_ending(run: RecordedRun, exit_code: int) -> None:
     """Require the exit code, and that every format shows the result, the first cause and its trace."""
     events = run.events
+    assert events, run.output
     assert (run.code, events[-1].exit_code) == (exit_code, exit_code), run.output
     assert [EVENTS.validate_json(line) for line in print_run(events, "jsonl").splitlines()] == events
     summaries = {
@@ -167,7 +168,7 @@ def require_proper_ending(run: RecordedRun, exit_code: int) -> None:
         assert _keep_letters(verdict) in _keep_letters(text), f"{name}:\n{text}"
 
     problem = find_first_problem(events)
-    assert problem.remedy or RunView.of(events).list_missing_domains(), run.output
+    assert problem.remedy, run.output
     reports = render_reports(events)
     stored = json.loads(reports.pop("json"))
     assert (stored["exit_code"], load_problem(stored["problems"][0])) == (exit_code, problem)

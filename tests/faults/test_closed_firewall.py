@@ -109,6 +109,7 @@ def test_failed_job_blames_only_a_broken_hop(tmp_path, faults, pod_faults, expec
     ("preset", "step", "clusters"),
     [
         ("corda-two-clusters", "west/manufacturer-ns/node-manufacturer-1", {"east"}),
+        ("fabric-two-clusters", "east/supplychain-net/peer0-allchannel", {"east", "west"}),
         ("indy-two-clusters", "east/authority-ns/university-endorser-id", {"west"}),
         ("besu-two-clusters", "east/supplychain-bes/genesis", set()),
     ],

@@ -31,6 +31,7 @@ _CREATORS = {
 #: seconds within which a sandbox creates the records, unless a fault prevents it
 _SANDBOX_DELAY = 15.0
 _SANDBOX_OVERDUE = "The sandbox did not create them (see the record-missing fault). You can add them with nsupdate."
+_CONTINUE = "Fix what the step was waiting for, then run the same command again."
 _CHECK_TITLES = {"error": "A check failed", "warning": "Check warning"}
 #: a canvas taller than this many lines has room for evidence and an example command
 TALL = 14
@@ -59,7 +60,8 @@ def list_step_problems(step: StepView) -> list[Problem]:
     problems = [from_finding(finding, place) for finding in _select_findings(step)]
     is_explained = any(finding.severity == "error" or finding.cause == step.reason for finding in step.findings)
     if step.state in BAD and not is_explained:
-        problems.append(Problem(step.reason or "The step failed.", step.remedy or "", places=(place,)))
+        remedy = step.remedy or (_CONTINUE if step.state == "timed-out" else "")
+        problems.append(Problem(step.reason or "The step failed.", remedy, places=(place,)))
     return problems
 
 
@@ -70,7 +72,10 @@ def _select_findings(step: StepView) -> list[Finding]:
         return step.findings
     others = [finding for finding in reversed(step.findings) if finding.trace is None]
     others.sort(key=lambda finding: (not finding.terminal, finding.severity != "error"))
-    return [*traced, *others[:1]]
+    if not others:
+        return traced
+    remedy = f"Repair the path first. If the step still fails: {others[0].remedy}"
+    return [*traced, others[0].model_copy(update={"remedy": remedy})]
 
 
 def list_run_problems(view: RunView) -> list[Problem]:

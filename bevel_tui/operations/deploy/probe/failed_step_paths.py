@@ -36,8 +36,8 @@ _TIMEOUT_SECONDS = 90.0
 def list_needed_endpoints(steps: Sequence[Step], step: ReleaseStep) -> list[Endpoint]:
     """Return the exposed endpoints of other releases that a release may connect to.
 
-    These are the hosts in its values. If it names none, it gets its addresses from a genesis or a peer list, so the
-    result is the endpoints of its dependencies in other clusters.
+    These are the hosts in its values. If none of them is in another cluster, the endpoints of its dependencies there
+    are added: it may get their addresses from a genesis, or use a local node that needs them for its quorum.
     """
     values = str(step.values)
     needed_ids = add_needed_ids(map_needs(steps), [step.id])
@@ -51,7 +51,8 @@ def list_needed_endpoints(steps: Sequence[Step], step: ReleaseStep) -> list[Endp
                 named.append(endpoint)
             elif release.id in needed_ids and release.cluster != step.cluster:
                 inherited.append(endpoint)
-    return named or inherited
+    names_other_cluster = any(endpoint.cluster != step.cluster for endpoint in named)
+    return named if names_other_cluster else [*named, *inherited]
 
 
 async def trace_failed_step(ctx: RunContext, step: ReleaseStep, result: Result) -> Result:
