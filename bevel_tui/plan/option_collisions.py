@@ -14,9 +14,9 @@ from dataclasses import dataclass, field
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.preset_env import list_main_containers
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.platforms.common.node_options import OptionRule, Section, find_option_rules
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
 from bevel_tui.platforms.common.versions.image_tags import read_name_and_tag
+from bevel_tui.platforms.common.versions.node_options import OptionRule, Section, find_option_rules
 from bevel_tui.platforms.common.versions.supported_node_versions import Version, parse_version
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network

@@ -16,9 +16,9 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.option_effects import add_option_effects, describe_collision
 from bevel_tui.plan.option_collisions import find_collisions
-from bevel_tui.platforms.common.node_options import find_option_rules
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, find_purpose
 from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.common.versions.node_options import find_option_rules
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import Workload
 from tests.charts.rendering import from_bevels_charts

@@ -12,7 +12,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from bevel_tui.platforms.common.node_options import list_dropped_variables
+from bevel_tui.platforms.common.versions.node_options import list_dropped_variables
 from bevel_tui.platforms.common.versions.supported_node_versions import Limit, Version, format_version, parse_version
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView

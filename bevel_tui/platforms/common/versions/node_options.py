@@ -74,7 +74,7 @@ def find_option_rules(
 
 def list_dropped_variables(network: Network, old: Version, new: Version) -> list[str]:
     """Return the preset's security settings that work with version `old`, but that version `new` ignores."""
-    names = set()
+    names: set[str] = set()
     for pods in (network.pods, *(cluster.pods for cluster in network.clusters)):
         for settings in pods.roles.values():
             names.update(name for name, value in settings.env.items() if _is_dropped(name, value, old, new))
