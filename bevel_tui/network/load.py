@@ -118,6 +118,7 @@ def read_tree(text: str, source_name: str, foreign_code: Code = Code.NETWORK_YAM
     try:
         tree = read(text)
     except YamlSyntaxError as exc:
+        foreign_files.refuse_foreign_text(text, source_name)
         place = f" at line {exc.line}, column {exc.column}" if exc.line else ""
         remedy = None if exc.line else "Specify another file, or recreate this file."
         raise BevelError(Code.PRESET_SYNTAX, f"{source_name}{place}: {exc.message}", remedy=remedy) from None
@@ -134,6 +135,7 @@ def _parse_yaml(text: str, source: str) -> Tree:
             f"{source_name} is a Bevel network.yaml, not a preset",
             remedy=f"Convert it: bevel-tui import {quoted(source)} > preset.yaml",
         )
+    foreign_files.refuse_unrelated_file(tree.data, source_name)
     return tree
 
 
@@ -170,6 +172,7 @@ def _read_preset(path_or_name: str) -> bytes:
             return text_files.read_bytes(path, MAX_SIZE)
         folder = path.is_dir()
     except text_files.TooLargeError as exc:
+        foreign_files.refuse_foreign_text(exc.start.decode(errors="replace"), preset_name)
         raise BevelError(
             Code.PRESET_SYNTAX,
             f"{preset_name} is {exc}, which is the limit",

@@ -1,5 +1,6 @@
 """A file of another tool is named as such, instead of being checked against the schema."""
 
+import json
 import tomllib
 from pathlib import Path
 
@@ -18,6 +19,8 @@ EXAMPLES = {
     "besu-operator": '{"genesis": {}, "blockchain": {"nodes": {"count": 4}}}',
     "organization-definition": '{"mod_policy": "Admins", "policies": {}, "values": {"MSP": {}}}',
     "connection-profile": "name: mill\norganizations: {}\npeers: {}\n",
+    "fabric-node": "General: {ListenPort: 7050}\nFileLedger: {}\n",
+    "manifest": "apiVersion: apps/v1\nkind: Deployment\nmetadata: {name: mill}\n",
     "kubeconfig": "apiVersion: v1\nkind: Config\nclusters: []\ncontexts: []\n",
     "compose": "services: {peer: {image: peer}}\n",
 }
@@ -48,3 +51,34 @@ def test_a_fabric_block_is_not_reported_as_an_encoding_problem(tmp_path):
         caught.value.message
         == f"{path} is the genesis or configuration block of a Fabric channel, which bevel-tui creates from a preset."
     )
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("genesis", json.dumps({"config": {}, "alloc": {"aa": {"code": "0" * load.MAX_SIZE}}})),
+        ("genesis", '{"config": {"chainId": 7}, "alloc": {"aa": '),
+        ("configtx", "Organizations:\n{% for name in names %}\n"),
+        ("manifest", EXAMPLES["manifest"] + "---\n" + EXAMPLES["manifest"]),
+    ],
+    ids=["too-large", "truncated", "template", "two-documents"],
+)
+def test_a_file_that_cannot_be_parsed_is_recognized_by_its_keys(tmp_path, name, text):
+    path = tmp_path / "input"
+    path.write_text(text)
+    with pytest.raises(BevelError) as caught:
+        load.load(str(path))
+    assert (caught.value.code, caught.value.message) == (Code.PRESET_SYNTAX, FORMATS[name]["message"].format(file=path))
+
+
+def test_a_malformed_preset_keeps_its_syntax_error():
+    with pytest.raises(BevelError, match="at line 3"):
+        load.parse("platform: {type: fabric}\nOrganizations: []\n]")
+
+
+@pytest.mark.parametrize("text", ["global: {}\nimage: {}\n", "apiVersion: v2\nname: mill\nversion: 1.0.0\n"])
+def test_an_unknown_format_gets_one_sentence(text):
+    with pytest.raises(BevelError) as caught:
+        load.parse(text, source="input")
+    assert caught.value.message == "input is not a preset: it has no `platform`, `clusters` or `organizations`."
+    assert not caught.value.details

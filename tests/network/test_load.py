@@ -268,7 +268,7 @@ def test_stored_preset_with_invalid_values_is_refused() -> None:
 
 
 def test_many_problems_are_counted() -> None:
-    error = refused("\n".join(f"k{i}: 1" for i in range(100)))
+    error = refused("kind: Network\n" + "\n".join(f"k{i}: 1" for i in range(100)))
     assert error.details[-1].startswith("... and ")
     assert error.message.endswith(" problems")
     assert int(error.message.split()[-2]) >= 100

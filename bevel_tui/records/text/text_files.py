@@ -24,11 +24,12 @@ _MAX_PARTS = 32
 
 
 class TooLargeError(ValueError):
-    """The file is larger than the limit."""
+    """The file is larger than the limit. `start` has the bytes that were read, if they are available."""
 
-    def __init__(self, limit: int) -> None:
+    def __init__(self, limit: int, start: bytes = b"") -> None:
         size = f"{limit >> 20} MiB" if limit >= MIB else f"{limit >> 10} KiB"
         super().__init__(f"larger than {size}")
+        self.start = start
 
 
 class NotTextError(ValueError):
@@ -45,7 +46,7 @@ def read_bytes(path: Path, limit: int) -> bytes:
     with path.open("rb") as file:
         data = file.read(limit + 1)
     if len(data) > limit:
-        raise TooLargeError(limit)
+        raise TooLargeError(limit, data)
     return data
 
 
