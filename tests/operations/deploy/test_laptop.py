@@ -94,9 +94,12 @@ async def test_a_ca_from_an_unfinished_deployment_cannot_change_its_hostname(tmp
                     break
         assert mismatch not in await list_obstacles(load.parse(preset), options)
         assert mismatch in await list_obstacles(other_domain, options)
-        finished = [event async for event in api.deploy(without_gateway, options)][-1]
-        assert finished.code == "not-admitted"
-        arguments = shlex.split(finished.remedy.partition(": bevel-tui ")[2])
-        done = await asyncio.to_thread(bevel, *arguments, "--yes", KUBECONFIG=options.kubeconfig)
+        file = tmp_path / "edited.yaml"
+        file.write_text(preset.replace("type: haproxy", "type: none"))
+        refused = await asyncio.to_thread(bevel, "deploy", str(file), "--kubeconfig", options.kubeconfig, "--yes")
+        assert refused.returncode == 1, refused.stdout + refused.stderr
+        arguments = shlex.split(refused.stdout.rpartition(": bevel-tui ")[2])
+        assert arguments == ["destroy", "--preset", str(file), "--kubeconfig", options.kubeconfig, "--purge-data"]
+        done = await asyncio.to_thread(bevel, *arguments, "--yes")
         assert done.returncode == 0, done.stdout + done.stderr
         assert await list_obstacles(without_gateway, options) == {SMALL}

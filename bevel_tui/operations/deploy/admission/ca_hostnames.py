@@ -16,7 +16,6 @@ from bevel_tui.plan.observed.stored_records import find_applied_network
 from bevel_tui.platforms.common.renewal.renewal_records import read_dns_names
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.text.shell import quoted
 
 
 def check_ca_hostnames(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
@@ -41,10 +40,9 @@ def check_ca_hostnames(proposal: Proposal, cluster: str, releases: Sequence[Plan
         names = read_dns_names(certificate) if certificate else ()
         if former_host in names and host not in names:
             cause = f"an unfinished deployment created {organization.name}'s CA for {former_host}, so nodes cannot enrol at {host}"
-            contexts = " ".join(f"--context {quoted(f'{each.name}={each.context}')}" for each in attempted.clusters)
             remedy = (
                 "The network has no genesis yet. Undo the change, or delete the unfinished network and its keys before you "
-                f"deploy again: bevel-tui destroy {network.name} {contexts} --purge-data"
+                "deploy again: bevel-tui destroy --preset FILE --purge-data"
             )
             return [make_problem("TLS-NAMES", cause, remedy).at_step(cluster, releases[0].step.id)]
     return []
