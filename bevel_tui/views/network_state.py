@@ -23,7 +23,7 @@ from bevel_tui.diagnosis.relations.network_presence import (
     may_be_deployed,
 )
 from bevel_tui.diagnosis.rules.helm import has_claims
-from bevel_tui.plan.observed.stored_records import OWED
+from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
 from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
@@ -213,8 +213,17 @@ def _describe_unfinished(health: Health) -> NetworkState:
 
 def _was_cut_short(snapshot: Snapshot, network: NetworkFacts) -> bool:
     """Return whether the last run started to change the network but has not finished its final checks."""
+    return _has_mark(snapshot, network, OWED)
+
+
+def has_failed_checks(snapshot: Snapshot, network: NetworkFacts) -> bool:
+    """Return whether the last deployment's checks failed. The cause may have been fixed since then."""
+    return _has_mark(snapshot, network, FAILED_CHECKS)
+
+
+def _has_mark(snapshot: Snapshot, network: NetworkFacts, annotation: str) -> bool:
     inventories = (cluster.find("ConfigMap", HOME, inventory_name(network.name)) for cluster in snapshot.clusters)
-    return any(inventory is not None and OWED in inventory.annotations for inventory in inventories)
+    return any(inventory is not None and annotation in inventory.annotations for inventory in inventories)
 
 
 def _evaluate_deployed(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, *, is_asking: bool) -> NetworkState:

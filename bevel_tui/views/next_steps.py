@@ -54,8 +54,10 @@ def after(
         return ()  # nothing was changed, so there is nothing to diagnose or continue
     local = find_local_network(network) if network is not None else None
     options = _write_options(preset, flags, kubeconfig, network, is_local=local is not None)
-    if finished.exit_code in (ExitCode.OK, ExitCode.UNREACHABLE):
+    if finished.exit_code == ExitCode.OK:
         steps = list(_after_deployment(options))
+    elif finished.exit_code == ExitCode.UNREACHABLE:
+        steps = list(_after_failed_checks(options))
     else:
         steps = list(_after_failure(finished, options, records_missing=records_missing))
     if local is not None and network is not None:
@@ -137,6 +139,15 @@ def _after_failure(finished: RunFinished, options: _Options, *, records_missing:
         yield NextStep(purpose, f"bevel-tui deploy{preset}{kubeconfig}")
     elif running and not refused(finished):  # the answers are stored in the clusters
         yield NextStep("Continue where this run stopped", f"bevel-tui deploy{running}")
+
+
+def _after_failed_checks(options: _Options) -> Iterator[NextStep]:
+    preset, kubeconfig, running = options
+    if running:
+        yield NextStep("Recheck whether the network is reachable", f"bevel-tui check{running}")
+        target = preset + kubeconfig if preset else running
+        yield NextStep("Fix the cause, then finish the deployment", f"bevel-tui deploy{target}")
+    yield NextStep("Read the report", "bevel-tui report")
 
 
 def _after_deployment(options: _Options) -> Iterator[NextStep]:

@@ -37,3 +37,9 @@ def test_no_command_needs_simulated_clusters_that_end() -> None:
 def test_an_interrupted_run_without_a_file_is_resumed_by_its_name() -> None:
     steps = after(finished("interrupted", 130), None, network=api.load("besu-haproxy"))
     assert [step.command for step in steps] == ["bevel-tui deploy besu-haproxy"]
+
+
+def test_a_deployment_with_failed_checks_has_to_be_repeated() -> None:
+    assert commands("unreachable", 5) == ["check", "deploy", "report"]
+    steps = after(finished("unreachable", 5), None, kubeconfig="k", network=api.load("besu-haproxy"))
+    assert steps[1].command == "bevel-tui deploy besu-haproxy --kubeconfig k"

@@ -25,13 +25,14 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.views.finding_groups import describe_harmless_changes, group_by_cause
-from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, evaluate_networks
+from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, evaluate_networks, has_failed_checks
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview
 from bevel_tui.views.state_labels import few, plural
 
 JSON_VERSION = 1
 
+_REPEAT_CHECKS = NextAction("Deploy", "deploy", "The last deployment's checks failed. To repeat them")
 _LIST_RECORDS = NextAction("List", "dns", "To see the records")
 _PURGE = NextAction("Purge", "destroy", "To delete its data")
 
@@ -63,6 +64,9 @@ def text(
         printer.line(("These clusters are simulated.", "dim"))
     _print_unchecked(printer, snapshot)
     _print_updates(printer, snapshot)
+    for network in snapshot.networks:
+        if states[network.name].name == "running" and has_failed_checks(snapshot, network):
+            _print_action(printer, network.name, _REPEAT_CHECKS, kubeconfig)
     for name, state in states.items():
         if state.has_nodes and state.action != SHOW_CAUSE and select_network(snapshot, diagnosis, name)[1].roots:
             _print_action(printer, name, SHOW_CAUSE, kubeconfig)
@@ -82,7 +86,7 @@ def _print_network(
 ) -> None:
     """Print one network's state and problems. `snapshot` and `diagnosis` must already be filtered to that network."""
     network = snapshot.networks[0]
-    is_healthy = state.name == "running" and not diagnosis.roots
+    is_healthy = state.name == "running" and not diagnosis.roots and not has_failed_checks(snapshot, network)
     _print_state(printer, network, state, "No problems found." if is_healthy else "")
     if not state.has_nodes:
         return

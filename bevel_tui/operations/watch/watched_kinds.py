@@ -13,7 +13,7 @@ from sys import intern
 from typing import NamedTuple
 
 from bevel_tui.plan.observed.installed_values import FLUX_NAME
-from bevel_tui.plan.observed.stored_records import OWED
+from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
 from bevel_tui.records.argocd import TRACKING
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.labels import HOME
@@ -110,7 +110,7 @@ _EVENT = (
     "source",
     "reportingComponent",
 )
-_ANNOTATIONS = frozenset({TRACKING, OWED, "storageclass.kubernetes.io/is-default-class"})
+_ANNOTATIONS = frozenset({TRACKING, OWED, FAILED_CHECKS, "storageclass.kubernetes.io/is-default-class"})
 _POD = (
     "schedulerName",
     "schedulingGates",

@@ -1,0 +1,28 @@
+"""`status` starts no pods, so it has to mention the failure that a deployment's pods have found."""
+
+import asyncio
+
+import pytest
+
+from tests.faults.first_runs import start_clusters
+from tests.faults.test_closed_firewall import set_pod_faults
+from tests.sequences.shell import Shell
+from tests.virtual import play
+
+pytestmark = pytest.mark.sandbox
+
+
+def test_status_mentions_failed_checks_until_they_pass(tmp_path):
+    async def deploy_twice():
+        async with start_clusters(tmp_path, "gateway") as user:
+            target = f"--preset {user.preset} --kubeconfig {user.sandbox.kubeconfig}"
+            advice = f"The last deployment's checks failed. To repeat them: bevel-tui deploy {target}"
+            results = []
+            for paths in ("*:80 refused", ""):
+                await set_pod_faults(user, "east", paths=paths)
+                run = await user.deploy()
+                status = await Shell(asyncio.get_running_loop()).run(f"bevel-tui status {target}")
+                results.append((run.code, status.code, advice in status.output, "No problems found." in status.output))
+            return results
+
+    assert play(deploy_twice()) == [(5, 0, True, False), (0, 0, False, True)]
