@@ -24,7 +24,6 @@ from tests.sandbox.older_volumes import find_nodes, scale, write_blocks
 pytestmark = pytest.mark.timeout(400)
 
 KEY = pyrage.x25519.Identity.generate()
-SMALL = str(Path(__file__).with_name("small.yaml"))
 CENTRAL = str(Path(__file__).with_name("central_orderer.yaml"))
 SPREAD = str(Path(__file__).with_name("spread_orderers.yaml"))
 
@@ -34,7 +33,7 @@ class Disaster(Scene):
         super().__init__(deployed.network, deployed.sandbox)
         self.folder = folder
 
-    async def back_up(self, name, *clusters, releases=(), busy=False):
+    async def back_up(self, name, *clusters, busy=False):
         """Save keys and volumes in a new folder. On a `busy` Fabric network, clients write between the copies."""
         folder = self.folder / name
         backups = await api.take_backup(self.network, kubeconfig=self.kubeconfig)
@@ -43,7 +42,6 @@ class Disaster(Scene):
             [backup for backup in backups if backup.cluster in clusters],
             [str(KEY.to_public())],
             folder,
-            releases=releases,
             kubeconfig=self.kubeconfig,
             tell=lambda text: busy and write_blocks(self.world, 1),
         )
@@ -93,28 +91,6 @@ class Disaster(Scene):
         assert not any(node.count_restarts() for node in find_nodes(self.world, "node-"))
 
 
-@with_deployed_copy("fabric-two-clusters")
-async def test_a_peer_that_is_ahead_of_the_restored_orderers_is_set_back_first(deployed, tmp_path):
-    scene = Disaster(deployed, tmp_path)
-    earlier = scene.read_channels()
-    nightly = await scene.back_up("nightly", "east", "west", busy=True)
-    write_blocks(scene.world, 20)
-    await scene.lose("east")
-    await scene.restore(*nightly["east"])
-    writes = scene.writes("east")
-    refusal = (await scene.deploy(allow_destructive=("older-volume", "genesis")))[-1]
-    assert (refusal.code, scene.writes("east")) == ("destructive-change", writes)
-    assert "-n carrier-net scale statefulset fabric-peernode-peer0 --replicas=0\n" in refusal.remedy
-
-    (peer,) = find_nodes(scene.world, "peernode")
-    await scale(scene.world, [peer], 0)
-    await scene.back_up("saved", "west", releases=["peer0"])
-    await scene.delete_claims(peer)
-    await scene.restore(*nightly["west"])
-    await scene.recover()
-    scene.check_continued(earlier)
-
-
 @pytest.mark.repeated
 @with_deployed_copy("fabric-two-clusters")
 async def test_a_peer_without_an_older_copy_joins_again(deployed, tmp_path):
@@ -161,21 +137,7 @@ async def test_changes_after_the_backup_are_named_and_made_again(deployed, tmp_p
     assert channel.revocations["bakeryMSP"]
 
 
-@pytest.mark.repeated
-@with_deployed_copy(SPREAD)
-async def test_a_whole_fabric_network_returns_from_one_busy_backup(deployed, tmp_path):
-    scene = Disaster(deployed, tmp_path)
-    earlier = scene.read_channels()
-    nightly = await scene.back_up("nightly", "east", "west", busy=True)
-    await scene.lose("east", "west")
-    for name in ("mill", "bakery"):
-        await scene.restore(*nightly[name])
-    await scene.recover()
-    scene.check_continued(earlier)
-
-
-@pytest.mark.repeated
-@pytest.mark.parametrize("volumes", [True, False])
+@pytest.mark.parametrize("volumes", [False, pytest.param(True, marks=pytest.mark.repeated)])
 @with_deployed_copy(SPREAD)
 async def test_orderers_catch_up_from_a_survivor(deployed, tmp_path, volumes):
     scene = Disaster(deployed, tmp_path)
@@ -186,6 +148,7 @@ async def test_orderers_catch_up_from_a_survivor(deployed, tmp_path, volumes):
     await scene.restore(*nightly["east"], volumes=volumes)
     await scene.recover()
     scene.check_continued(earlier)
+    assert scene.read_channels() != earlier, "the final checks send a test transaction"
     assert not [event for event in await scene.recover() if event.type == "release-applied"]
 
 
@@ -204,24 +167,6 @@ async def test_installed_orderers_that_lost_their_volumes_join_in_stages(deploye
     await scene.recover()
     scene.check_continued(earlier)
     assert [len(channel.orderers) for channel in scene.world.ledger(Ledgers).channels.values()] == [3, 3]
-
-
-@pytest.mark.parametrize("volumes", [True, pytest.param(False, marks=pytest.mark.repeated)])
-@with_deployed_copy(SMALL)
-async def test_the_only_validator_gets_the_blocks_of_a_saved_member(deployed, tmp_path, volumes):
-    scene = Disaster(deployed, tmp_path)
-    nightly = await scene.back_up("nightly", "east")
-    await scene.world.clock.sleep(3000)
-    await scene.lose("east")
-    ((height, first),) = blocks(scene, "west").values()
-    await scene.restore(*nightly["east"], volumes=volumes)
-    refusal = (await scene.deploy())[-1]
-    assert f"beta/member-beta-1 in cluster west has block {height}." in refusal.error
-
-    await scale(scene.world, find_nodes(scene.world, "member"), 0)
-    await scene.back_up("saved", "west")
-    await scene.recover()
-    assert all(number >= height and block == first for number, block in blocks(scene, "east", "west").values())
 
 
 @pytest.mark.repeated

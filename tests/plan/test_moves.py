@@ -74,9 +74,7 @@ def test_only_nodes_that_can_catch_up_move_without_their_volumes(layout):
 def test_the_only_validator_moves_past_a_member_with_blocks_only_with_a_current_copy(is_old_cluster_lost):
     world = deployed("only-validator")
     world.height = 100
-    genesis = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {}, "data": {"genesis.json": '{"gasLimit": "0x1"}'}}
-    for context, namespace in (("east", "bank-bes"), ("old", "mint-bes")):
-        world.put(context, {**genesis, "metadata": {"name": "besu-genesis", "namespace": namespace}})
+    world.heights = {"east/bank-bes/member-bank-1": 101}
     if is_old_cluster_lost:
         world.responding = ("east", "new")
         assert list_consents(world.move) == {"older-volume"}

@@ -199,8 +199,9 @@ def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadi
     other_ids = tuple(node_id for node_id in node_ids if node_id not in orderer_ids)
     plan = replace(proposal.plan, steps=proposal.former_steps)
     readings: NodeReadings = {}
-    for group in filter(None, (other_ids, orderer_ids)):
-        readings = {**readings, **running.answer(NewestBlocks(group, proposal.network, plan))}
+    for group in (other_ids, orderer_ids):
+        if group:
+            readings = {**readings, **running.answer(NewestBlocks(group, proposal.network, plan))}
     return readings
 
 

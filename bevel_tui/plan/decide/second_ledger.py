@@ -143,7 +143,7 @@ def _describe_holder(holder: LedgerCopy) -> str:
         return f"{name} in cluster {holder.node.cluster} has block {holder.block}"
     if not holder.node.cluster:
         return f"{name} may be ahead (it cannot be queried)"
-    return f"{name} may be ahead ({'it is not responding' if holder.state == 'running' else 'it is not running'})"
+    return f"{name} may be ahead ({'its height cannot be read' if holder.state == 'running' else 'it is not running'})"
 
 
 def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
@@ -152,6 +152,8 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
     own = [holder for holder in verdict.holders if holder.node.managed and not holder.is_returning]
     foreign = [holder for holder in verdict.holders if not holder.node.managed]
     is_sole_validator = not verdict.is_raft and len(verdict.voters) == 1
+    if platform(proposal.network.platform.type).checks().recovery is None:
+        return f"Check in the logs of {_join_nodes(verdict.holders)} whether they have newer blocks, and back up their volumes."
     if is_sole_validator:
         own = own[:1]
     commands = "".join(_format_save_commands(proposal, steps[holder.node.id]) for holder in own)
@@ -174,8 +176,16 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
     if any(holder.is_returning and holder.block is None for holder in verdict.copies):
         advice.append("Run `bevel-tui restore` again, which reads the heights of the restored volumes.")
     if foreign:
-        advice.append(f"Ask the operators of {_join_nodes(foreign)} whether they have blocks after {verdict.block}.")
-    return "\n".join([*advice, "See docs/reference/recovery.md for the steps."])
+        advice.append(
+            f"Ask the operators of {_join_nodes(foreign)} whether they have blocks after block {verdict.block}."
+        )
+    if is_sole_validator:
+        advice.append(
+            "If bevel-tui cannot copy the newest blocks, see docs/reference/recovery.md, section Copy the chain manually."
+        )
+    else:
+        advice.append("See docs/reference/recovery.md for the steps.")
+    return "\n".join(advice)
 
 
 def _format_save_commands(proposal: Proposal, step: ReleaseStep) -> str:

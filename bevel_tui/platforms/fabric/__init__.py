@@ -135,6 +135,7 @@ PLATFORM = Platform(
         "adoption": "bevel_tui.platforms.fabric.adoption",
         "rules": "bevel_tui.platforms.fabric.rules",
         "members": "bevel_tui.platforms.fabric.members",
+        "hash_reader": "bevel_tui.platforms.fabric.ledger.block_hashes",
         "member_reader": "bevel_tui.platforms.fabric.member_reader",
         "change_rules": "bevel_tui.platforms.fabric.change_rules",
         "connection": "bevel_tui.platforms.fabric.connection",

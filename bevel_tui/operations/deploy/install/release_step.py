@@ -13,7 +13,6 @@ from functools import partial
 
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod
-from bevel_tui.operations.deploy.confirm import decide_steps_again
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.operations.deploy.install.apply_release import apply_release
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
@@ -59,8 +58,8 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
         failure = await _install_first_joins(ctx, first_joins, decision, deadline)
         if failure:
             return failure
-        await decide_steps_again(ctx, step.id)
-        decision = ctx.decisions[step.id]
+        records = await ctx.evaluate(lambda now: now.running.revisions(first_joins))
+        decision = ctx.decisions[step.id] = _require_upgrade(step, replace(decision, records=records))
     ledger_result = await wait_for_ledger_sync(ctx, step) or await resume_ledger(ctx, step)
     if ledger_result:
         return ledger_result
@@ -80,7 +79,8 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
     unfinished = await waiting.until()
     if unfinished is None and decision.action != "none" and step.id in ctx.schedule.in_turn:
         unfinished = await _wait_for_rejoin(ctx, step, waiting)
-    return unfinished or Result("unchanged" if decision.action == "none" else "ok")
+    is_changed = decision.action != "none" or step.id in ctx.proposal.repairs
+    return unfinished or Result("ok" if is_changed else "unchanged")
 
 
 def _decide_with_files(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Decision:

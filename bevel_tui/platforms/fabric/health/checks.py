@@ -63,7 +63,7 @@ def _evaluate_health(component: str, response: str) -> ResponseResult | None:
 
 
 async def _read_heights(node: NodeAccess) -> list[LedgerMetrics]:
-    response = node.target and await http(node.target, None, False, {}, path="/metrics", limit=16 << 20)
+    response = await http(node.target, None, False, {}, path="/metrics", limit=16 << 20) if node.target else None
     if response is None or response.status != 200:
         raise ProbeError("answer", "the node does not serve its metrics")
     return read_page(response.text)
