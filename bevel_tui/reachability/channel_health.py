@@ -26,6 +26,9 @@ _WIDE = 3
 _HUGE = 50
 #: two readings within this many seconds count as simultaneous
 _SIMULTANEOUS_SECONDS = 1.0
+#: a very busy channel's block rate, and how long after a request a node may take its reading
+_BLOCKS_PER_SECOND = 50
+_RESPONSE_SECONDS = 0.25
 
 VoterProblem = Literal["ledger-no-quorum", "ledger-no-leader", "ledger-stopped-consenter"]
 
@@ -96,8 +99,11 @@ class ChannelHealth:
         if voter is None:
             return None
         head_start = voter.asked - (peer.asked - peer.since)
-        is_huge = (peer.height or 0) - (voter.height or 0) > _HUGE
-        return voter if head_start >= STUCK or (is_huge and head_start > -_SIMULTANEOUS_SECONDS) else None
+        if head_start <= -_SIMULTANEOUS_SECONDS:
+            return None
+        gap = (peer.height or 0) - (voter.height or 0)
+        explained = _BLOCKS_PER_SECOND * (_RESPONSE_SECONDS + max(-head_start, 0.0))
+        return voter if head_start >= STUCK or gap > explained else None
 
     def list_split_organization(self, peer: LedgerMetrics) -> list[LedgerMetrics]:
         """Return the peers of `peer`'s organization if `peer` is not connected to all of them, or else an empty list.

@@ -27,7 +27,7 @@ def list_links(snapshot):
 
 @pytest.mark.parametrize(
     ("gap", "seconds_later", "is_fault"),
-    [(1, -4, True), (70, 0.01, True), (1, -0.5, False), (20, 0.01, False), (70, 10, False)],
+    [(1, -4, True), (25, 0.01, True), (1, -0.5, False), (8, 0.01, False), (25, 0.5, False), (70, 10, False)],
 )
 def test_peer_is_only_ahead_if_the_timing_cannot_explain_it(gap, seconds_later, is_fault):
     snapshot = take(describe(*TWO), HEALTHY)

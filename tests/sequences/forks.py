@@ -97,4 +97,5 @@ class Forks:
             for chain, blocks in ethereum.items():
                 if uid in blocks.copies:
                     branch, newest = blocks.copies[uid]
+                    newest += uid in blocks.front  # an idle chain's next block can be a minute away
                     yield HeldChain(chain, name, uid, newest, branch.of)
