@@ -6,7 +6,7 @@ from fnmatch import fnmatchcase
 
 from bevel_tui.records.pods import PUBLIC_REGISTRIES
 
-#: names of Docker Hub that the kubelet does not match with images from docker.io
+#: names of Docker Hub that the kubelet does not match with images from docker.io [kubernetes: keyring.go]
 DOCKER_HUB_ALIASES = frozenset({"hub.docker.com", "registry.hub.docker.com", "registry-1.docker.io", "docker.com"})
 #: registries that many accounts share, so that an image's path must start with an account or a project
 _SHARED_HOSTS = (

@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 from bevel_tui.network.free_names import free_name, simplify_name
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import PLACEHOLDER, ImportedPlatform, YamlImport, YamlValue
 from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.image_registries import DOCKER_HUB_ALIASES
 from bevel_tui.records.pods import MIRROR_PATTERN
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text import spelling_suggestions
@@ -23,7 +24,7 @@ NODE_PORTS = "30010-30050"
 PROVIDERS = ("aws", "aws-baremetal", "azure", "gcp", "minikube")
 DOCKER_HUB = "docker.io"
 #: aliases of Docker Hub
-_HUB_NAMES = ("hub.docker.com", "index.docker.io", "registry.hub.docker.com", "registry-1.docker.io")
+_HUB_NAMES = ("index.docker.io", *DOCKER_HUB_ALIASES)
 _REGISTRY = re.compile(r"[A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?(:[0-9]{1,5})?")
 #: annotation that sets a Service's loadBalancerSourceRanges
 SOURCE_RANGES = "service.beta.kubernetes.io/load-balancer-source-ranges"
