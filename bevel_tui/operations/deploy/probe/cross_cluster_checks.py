@@ -32,6 +32,7 @@ from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.reissued_certificates import REISSUED
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
@@ -66,6 +67,7 @@ def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgres
     stored_marks = {step.cluster: running.records_in(step.cluster).failed_checks for step in final_steps}
     failed_marks = {name: mark for name, mark in stored_marks.items() if mark is not None}
     is_recovery = proposal.returning.has_returning_voters or any(one.is_restored for one in running.records.values())
+    is_recovery = is_recovery or any(effect.code == REISSUED for effect in proposal.effects)
     is_owed = stored_records.LATER_TRANSACTION in marks.values() or stored_records.TRANSACTION in failed_marks.values()
     can_send = bool(final_steps) and not proposal.network.platform.joins_chain
     common_checks = platform(proposal.network.platform.type).checks().common
