@@ -14,6 +14,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.operations.deploy.probe.failed_step_paths import list_needed_endpoints
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, inventory_ref
+from bevel_tui.platforms.common.versions.version_facts import list_version_notes
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.inject import activate_fault
@@ -65,6 +66,20 @@ def test_failed_check_is_repeated_until_the_path_works(tmp_path, monkeypatch):
         assert find_first_problem(run.events).trace.stops_at == "address"
     require_proper_ending(runs[0], 5)
     assert {event.result.vantage for event in runs[-1].events if event.type == "check-done"} == {"here"}
+
+
+def test_unchanged_replay_shows_the_notes_about_an_old_version(tmp_path, monkeypatch):
+    monkeypatch.setenv("TERM", "dumb")
+
+    async def replay():
+        async with start_clusters(tmp_path, "node") as user:
+            user.preset.write_text(user.preset.read_text().replace("type: besu", "type: besu\n  version: 22.10.2"))
+            await user.deploy()
+            return await user.deploy("", on_question=lambda: None), list_version_notes(api.load(str(user.preset)))
+
+    run, notes = play(replay())
+    assert run.code == 0, run.output
+    assert f"note: {notes[0]}" in " ".join(run.output.split())
 
 
 def test_failed_job_is_traced_to_the_other_cluster(tmp_path):

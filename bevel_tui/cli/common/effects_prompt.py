@@ -45,6 +45,8 @@ async def confirm_effects(
         notes = (*notes, *preview.notes)
         options = replace(options, shown=preview.shown)
         if not (preview.changes or preview.unready_nodes or options.close):
+            for note in dict.fromkeys(preview.notes):
+                printer.line(f"note: {note}")
             printer.line(f"Network {network.name} is up to date. Running its checks...")
             return options
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)
