@@ -12,6 +12,7 @@ from bevel_tui.diagnosis.health.model import VOTER_ROLES, BrokenLink, Health, jo
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.records.text.enumerations import join_names
 
 
 def find_diverged_nodes(snapshot: Snapshot, network: NetworkFacts, health: Health) -> dict[LedgerNode, BrokenLink]:
@@ -25,7 +26,8 @@ def find_diverged_nodes(snapshot: Snapshot, network: NetworkFacts, health: Healt
 def _merge_links(links: Sequence[BrokenLink]) -> BrokenLink:
     first = links[0]
     channels = tuple(dict.fromkeys(channel for link in links for channel in link.channels))
-    return BrokenLink(first.link, first.state, first.reason, channels, error=first.error)
+    reason = f"{first.reason} (likewise in {join_names(channels[1:], most=3)})" if channels[1:] else first.reason
+    return BrokenLink(first.link, first.state, reason, channels, error=first.error)
 
 
 def _find_forks(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
