@@ -17,6 +17,7 @@ from bevel_tui import api
 from bevel_tui.api.repairs import is_fix, list_repairs
 from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump
+from bevel_tui.records.events import CheckDone
 from bevel_tui.records.steps import ObjectRef
 from tests.deployed import with_deployed_copy
 from tests.remedies.user import User
@@ -208,8 +209,10 @@ async def test_a_peer_endorses_with_its_data_after_an_announced_reissue(deployed
     preview = await api.preview(user.network, user.options)
     assert [(effect.code, effect.subject) for effect in preview.effects] == [("certificate-reissued", "port/peer0-tls")]
 
-    user.options = replace(user.options, shown=preview.shown)
-    await user.follow(finding)
+    events = [event async for event in api.deploy(user.network, replace(user.options, shown=preview.shown))]
+    assert events[-1].outcome == "ok", events[-1]
+    results = [event.result for event in events if isinstance(event, CheckDone)]
+    assert {result.status for result in results if result.id == "ledger-transaction"} == {"ok"}
     await user.expect_healthy()
     assert (await api.invoke_contract(user.network, call, kubeconfig=kubeconfig)).block > earlier.block
     await user.restore()  # the old key in the backup is no conflict

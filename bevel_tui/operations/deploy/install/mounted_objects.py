@@ -59,6 +59,7 @@ async def _request_certificates(ctx: RunContext, step: ReleaseStep) -> None:
     reissued = list_reissued(ctx.proposal, step)
     if not reissued:
         return
+    ctx.record_change(step)
     for secret in reissued:
         ctx.notify(step, f"Secret {secret.namespace}/{secret.name} was deleted. Requesting a new certificate.")
     for job in list_rendered(step, "Job", with_hooks=False):
@@ -77,6 +78,7 @@ async def _create_object(
         "data": {key: content.decode(errors="replace") for key, content in files.items()},
     }
     if await create_missing(ctx.access(step).client, document):
+        ctx.record_change(step)
         ctx.notify(step, f"{ref.kind} {ref.namespace}/{ref.name} was deleted. Recreated it from {source}.")
 
 
