@@ -49,7 +49,9 @@ def test_every_refusal_begins_with_a_way_without_loss(row: GateRule) -> None:
     words = dict.fromkeys(
         ["former", "network", "context", "source", "command", "lack", "nodes", "spare", "secret", "release", "effect"],
         "{x}",
-    ) | dict.fromkeys(["contexts", "others", "outcome", "problem", "remedy"], "{x}")
+    ) | dict.fromkeys(
+        ["contexts", "others", "outcome", "problem", "remedy", "field", "fewer", "count", "kubectl"], "{x}"
+    )
     verdict = Refusal(Effect(action=row.action, subject="{s}", name="beta", words=words), row)
     first, refusal = verdict.list_remedies()[0], make_error([verdict])
     assert first.cost is Cost.NOTHING and "--allow-destructive" not in first.text
