@@ -94,6 +94,8 @@ def _plan_further_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
         list_releases(upgraded, RecordedState.of(besu(platform={"version": "23.10.2"})).after(upgraded)),
     )
     yield "besu with a balance check", list_releases(besu(platform={"version": "26.6.0"}))
+    sequenced = {"roles": {"validator": {"env": {"BESU_TX_POOL": "SEQUENCED"}}}}
+    yield "besu with the sequenced pool", list_releases(besu(pods=sequenced))
     inside = {"gateway": "none", "clusters": [{"name": "east", "context": "east"}]}
     alone = [{"name": "north", "cluster": "east", "besu": {"validators": 1}}]
     yield "besu with full names", list_releases(besu(platform={"service_names": "full"}, organizations=alone, **inside))
