@@ -11,6 +11,7 @@ import yaml
 from bevel_tui import api
 from bevel_tui.api.backup import save_network_volumes
 from bevel_tui.api.backup_files import RestoreOptions, restore_files
+from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.load import parse
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
@@ -24,6 +25,7 @@ from tests.sandbox.older_volumes import find_nodes, scale, write_blocks
 pytestmark = pytest.mark.timeout(400)
 
 KEY = pyrage.x25519.Identity.generate()
+SMALL = str(Path(__file__).with_name("small.yaml"))
 CENTRAL = str(Path(__file__).with_name("central_orderer.yaml"))
 SPREAD = str(Path(__file__).with_name("spread_orderers.yaml"))
 
@@ -130,7 +132,16 @@ async def test_changes_after_the_backup_are_named_and_made_again(deployed, tmp_p
     for name in ("mill", "bakery"):
         await scene.restore(*nightly[name])
 
-    notices = " ".join(event.text for event in await scene.recover() if event.type == "notice")
+    cancel = Cancellation()
+
+    def stop_after_the_orderer(event):
+        if event.type == "step-finished" and event.step.endswith("/orderer1"):
+            cancel.stopping.set()
+
+    events = await scene.deploy(when=stop_after_the_orderer, cancel=cancel)
+    assert events[-1].exit_code != 0
+    await scene.recover()
+    notices = " ".join(event.text for event in events if event.type == "notice")
     assert "private data in bread/prices, the removal of shop and the revocation of user bakery/clerk" in notices
     channel = scene.world.ledger(Ledgers).channels["orders"]
     assert (set(channel.members), set(channel.committed)) == ({"millMSP", "bakeryMSP"}, {"bread"})
@@ -182,5 +193,24 @@ async def test_validators_wait_for_members_that_start_in_the_same_run(deployed, 
     await scale(scene.world, find_nodes(scene.world, "member"), 0)
     for cluster in lost:
         await scene.restore(*nightly[cluster])
+    await scene.recover()
+    assert all(number >= height and block == first for number, block in blocks(scene, "east", "west").values())
+
+
+@pytest.mark.repeated
+@with_deployed_copy(SMALL)
+async def test_a_chain_that_grew_from_one_validator_returns_without_volumes(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    scene.network = parse(Path(SMALL).read_text().replace("validators: 1", "validators: 4"))
+    await scene.recover()
+    backup, _ = await api.take_backup(scene.network, kubeconfig=scene.kubeconfig)
+    await scene.lose("east")
+    ((height, first),) = blocks(scene, "west").values()
+    await scene.restore(backup, tmp_path, volumes=False)
+    stalled = (await scene.deploy())[-1]  # the member only dials the validators that it knew when it started
+    assert stalled.remedy.endswith("-n beta-bes delete pod besu-node-member-beta-1-0")
+    members = find_nodes(scene.world, "member")
+    await scale(scene.world, members, 0)
+    await scale(scene.world, members, 1)
     await scene.recover()
     assert all(number >= height and block == first for number, block in blocks(scene, "east", "west").values())

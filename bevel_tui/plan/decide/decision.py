@@ -123,14 +123,14 @@ class ReturningNodes:
 
     #: whether any voter starts on an empty or older volume
     has_returning_voters: bool = False
-    #: whether a channel continues from a backup, and so loses its later changes
-    is_rewound: bool = False
+    #: the time of the backup that a channel continues from, until the later changes have been repeated
+    rewound_to: str = ""
     #: the copying between volumes that precedes all steps
     transfers: tuple[ChainTransfer, ...] = ()
     #: by the ID of a step that starts voters: what it waits for, and the steps that must finish first
     waits: Mapping[str, tuple[LedgerWait, ...]] = field(default_factory=dict)
     after: Mapping[str, tuple[ReleaseStep, ...]] = field(default_factory=dict)
-    #: the voters that count as behind until the deployment is complete
+    #: the voters whose claims record the recovery until a deployment is complete
     catching_up: tuple[ReleaseStep, ...] = ()
     forgetful: OrderersWithLostBlocks | None = None
     lost: LostResults = field(default_factory=LostResults)

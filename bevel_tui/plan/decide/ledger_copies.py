@@ -15,7 +15,7 @@ from bevel_tui.network.services import list_services
 from bevel_tui.plan.decide.equal_copies import ChainTransfer, plan_transfers, predict_positions
 from bevel_tui.plan.decide.newest_block import LedgerCopy, RunState, StartVerdict, VolumeState, check_start
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.observed import fingerprints
+from bevel_tui.plan.observed import fingerprints, volume_marks
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.node_roles import (
     find_consensus_container,
@@ -39,6 +39,8 @@ from bevel_tui.records.steps import ReleaseStep, Step
 
 #: annotation on a restored claim whose voter has started in a stage, until a deployment completes
 CATCHING_UP = "bevel-tui.dev/catching-up"
+#: annotation on a restored orderer's claim with the backup's time, until a deployment has repeated the later changes
+REWOUND_TO = "bevel-tui.dev/rewound-to"
 #: the role of a holder that runs its nodes with other tools
 PARTNER = "partner"
 
@@ -64,13 +66,16 @@ def check_voter_starts(proposal: Proposal) -> VoterStarts:
     if set(apply_to_each(lambda node: _classify_volume(proposal, steps[node]), candidates)) <= {"kept"}:
         return VoterStarts()
     copies = apply_to_each(lambda node: _describe_copy(proposal, facts, node, steps[node]), steps)
-    if not any(copy.is_returning and copy.node in candidates for copy in copies):
+    returning = [copy for copy in copies if copy.is_returning and copy.node in candidates]
+    if all(_is_resuming(proposal.running, copy, steps[copy.node]) for copy in returning):
         return VoterStarts()
     has_run = _has_ledger_run(proposal, facts, steps)
     readings = _read_heights(proposal, [copy for copy in copies if has_run or copy.node.managed])
     has_blocks = any(figures.height for channels in readings.values() for figures in channels.values())
     if not has_run and not has_blocks:
         return VoterStarts()
+    if has_run:
+        copies = [_mark_unreachable(facts, copy, steps[copy.node], readings) for copy in copies]
     services = _list_voting_services(proposal, facts, copies, can_query=has_blocks)
     transfers = _plan_transfers(proposal, services, copies, steps)
     verdicts = []
@@ -172,7 +177,22 @@ def _describe_copy(proposal: Proposal, facts: PermanentFacts, node: LedgerNode, 
     elif node.organization in proposal.command.left_alone or all(step.id != one.id for one in proposal.plan.steps):
         state = "stopped"
     backup = max(map(read_backup_time, list_ledger_claims(proposal.running, step)), default="")
-    return LedgerCopy(node, volume, state, backup=backup)
+    is_sole_founder = list_nodes(facts.founding, "validator") == [(node.organization, node.release)]
+    return LedgerCopy(node, volume, state, backup=backup, is_sole_founder=is_sole_founder)
+
+
+def _is_resuming(running: ObservedState, copy: LedgerCopy, step: ReleaseStep) -> bool:
+    """Return whether a validator had already run on its new volume when the network was stopped.
+
+    Such a volume needs no deployment, so it can stay unmarked long after the node has caught up.
+    """
+    if copy.volume != "replaced" or find_loss_pattern(step):
+        return False
+    for claim in list_ledger_claims(running, step):
+        mark = volume_marks.read_mark(claim, None)
+        if CATCHING_UP in claim.annotations or mark is None or not mark.opened:
+            return False
+    return True
 
 
 def _is_running(running: ObservedState, step: ReleaseStep) -> bool:
@@ -203,6 +223,15 @@ def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadi
         if group:
             readings = {**readings, **running.answer(NewestBlocks(group, proposal.network, plan))}
     return readings
+
+
+def _mark_unreachable(facts: PermanentFacts, copy: LedgerCopy, step: ReleaseStep, readings: NodeReadings) -> LedgerCopy:
+    """Mark another operator's node if it is silent although anyone may query it."""
+    recovery = platform(facts.applied.platform.type).checks().recovery
+    if recovery is None or copy.node.managed or step.id in readings:
+        return copy
+    is_public = any(one.probe == recovery.probe and one.exposed and not one.token for one in step.endpoints)
+    return replace(copy, is_unreachable=is_public)
 
 
 def _list_voting_services(

@@ -48,6 +48,10 @@ class LedgerCopy:
     has_leader: bool | None = None
     #: whether the node's volume has nothing of the channel, not even its first block
     needs_join: bool = False
+    #: whether it is another operator's node, and its public endpoint does not respond. It may have been lost too
+    is_unreachable: bool = False
+    #: whether it is the only validator in the genesis block, and so needs no other to continue from there
+    is_sole_founder: bool = False
 
     @property
     def is_returning(self) -> bool:
@@ -122,7 +126,8 @@ def check_start(service: Service, copies: Sequence[LedgerCopy], stage_size: int)
     is_empty = all(
         voter.volume == "empty" or (voter.volume, voter.block) == ("replaced", 0) for voter in verdict.voters
     )
-    if danger and is_empty and stage_size and not can_download:
+    has_source = can_download and (verdict.block > 0 or danger == "unknown-height")
+    if danger and is_empty and stage_size and not has_source:
         danger = "empty-quorum"
     return replace(verdict, danger=danger, holders=tuple(holders))
 
@@ -135,13 +140,16 @@ def _is_current(verdict: StartVerdict, voter: LedgerCopy) -> bool:
     """Return whether a voter is not known to be behind. One that has been stopped has to prove it."""
     if voter.block is None:
         return voter.volume == "kept" and voter.state == "running"
-    is_live = voter.volume == "kept" and voter.state == "running" and not verdict.is_raft
+    producers = {other.node for other in verdict.voters if (other.volume, other.state) == ("kept", "running")}
+    is_live = voter.node in producers and verdict.service.quorum.is_met(producers) and not verdict.is_raft
     return voter.block >= verdict.block - (_MAX_LAG if is_live else 0)
 
 
 def _list_survivors(verdict: StartVerdict) -> list[LedgerCopy]:
     """Return the voters that have every block that they voted for, and that can take part."""
     survivors = [voter for voter in verdict.voters if voter.volume == "kept" and not _is_cut_off(verdict, voter)]
+    if not any(voter.has_leader for voter in verdict.voters):
+        survivors = [voter for voter in survivors if not voter.is_unreachable]
     responding = [voter for voter in verdict.voters if voter.state == "running" and voter.block]
     caught_up = [voter for voter in responding if _is_current(verdict, voter)]
     if verdict.service.quorum.is_met({voter.node for voter in caught_up}):  # the ledger has already resumed
@@ -164,6 +172,7 @@ def _find_danger(
     ahead = [copy for copy in verdict.copies if (copy.block or 0) > verdict.block]
     ahead.sort(key=lambda copy: -(copy.block or 0))
     unread = [voter for voter in verdict.voters if voter.block is None and not _is_cut_off(verdict, voter)]
+    unread = [voter for voter in unread if voter.volume == "kept" or voter.is_returning]
     if verdict.is_raft:
         restored = [voter for voter in _list_first_voters(verdict) if voter.is_returning and voter.volume == "restored"]
         positions = {voter.position for voter in restored}
@@ -174,7 +183,9 @@ def _find_danger(
             return "peer-ahead", peers
     if ahead and not unread:
         return "holder-ahead", ahead
-    holders = [] if has_witness else [*ahead, *unknown]
+    # reading a surviving voter may show that it has the blocks of those that are ahead
+    survivors = [voter for voter in unread if ahead and not voter.is_returning and voter not in unknown]
+    holders = [] if has_witness else [*ahead, *survivors, *unknown]
     return ("unknown-height" if holders else None), holders
 
 
@@ -249,6 +260,7 @@ def _plan_validator_stages(verdict: StartVerdict, stage_size: int) -> list[Start
     present = _list_present_voters(verdict)
     lagging = [voter for voter in present if voter.block is None or not _is_current(verdict, voter)]
     behind = sorted(verdict.returning, key=lambda voter: (voter.block is not None, -(voter.block or 0)))
+    behind.sort(key=lambda voter: voter.is_sole_founder)  # by then, the others have resumed the chain
     others = [copy for copy in verdict.copies if copy not in verdict.returning and copy.state != "stopped"]
     # a quorum must also wait for the stopped holders, which only report their height once they run
     stopped_holders = [copy for copy in others if copy.state == "starting" and copy.block in (None, verdict.block)]

@@ -50,11 +50,11 @@ def list_lost_channels(proposal: Proposal) -> list[Effect]:
 
 
 def needs_deployment(node_id: str, proposal: Proposal) -> bool:
-    """Return whether starting a node on its own would bypass a refusal, a stage or the copying between volumes."""
+    """Return whether starting a node on its own would bypass a refusal, or a step that its return needs."""
     starts = check_voter_starts(proposal)
     for verdict in starts.verdicts:
         is_returning = any(voter.node.id == node_id for voter in verdict.returning)
-        if is_returning and (verdict.danger or verdict.stages or starts.transfers):
+        if is_returning and (verdict.danger or verdict.stages or verdict.rewinds_to or starts.transfers):
             return True
     return False
 
@@ -134,7 +134,11 @@ def _explain_danger(verdict: StartVerdict) -> str:
     holders = [_describe_holder(holder) for holder in verdict.holders[:_MAX_HOLDERS]]
     if len(verdict.holders) > _MAX_HOLDERS:
         holders.append(f"{len(verdict.holders) - _MAX_HOLDERS} more may be ahead")
-    return f"{start}, but {join_names(holders)}."
+    sentence = f"{start}, but {join_names(holders)}."
+    silent = [voter for voter in verdict.voters if voter.block is None and voter.volume == "kept"]
+    if silent and verdict.danger == "peer-ahead":
+        sentence += f" First try to bring back {_join_nodes(silent)}, which may have those blocks."
+    return sentence
 
 
 def _describe_holder(holder: LedgerCopy) -> str:
@@ -149,16 +153,19 @@ def _describe_holder(holder: LedgerCopy) -> str:
 def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
     """Return the advice that depends on who holds the newer blocks."""
     steps = {step.id: step for step in select_releases(proposal.former_steps)}
-    own = [holder for holder in verdict.holders if holder.node.managed and not holder.is_returning]
+    own = [holder for holder in verdict.holders if holder.node.managed and not _is_unread_backup(holder)]
     foreign = [holder for holder in verdict.holders if not holder.node.managed]
     is_sole_validator = not verdict.is_raft and len(verdict.voters) == 1
     if platform(proposal.network.platform.type).checks().recovery is None:
         return f"Check in the logs of {_join_nodes(verdict.holders)} whether they have newer blocks, and back up their volumes."
     if is_sole_validator:
         own = own[:1]
+    elif verdict.danger == "unknown-height":
+        own = [holder for holder in own if holder.block is None]
     commands = "".join(_format_save_commands(proposal, steps[holder.node.id]) for holder in own)
     if verdict.danger == "peer-ahead":
-        return commands
+        deletions = "".join(_format_deletion(proposal, steps[holder.node.id]) for holder in own)
+        return f"{commands}\nOnly when you have verified that copy, delete all of their claims:{deletions}"
     advice = []
     silent = [holder for holder in own if holder.state == "running" and holder.block is None]
     if silent:
@@ -173,7 +180,7 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
         advice.append(f"Orderers cannot fetch blocks from peers. Save the blocks of {_join_nodes(own)}:{commands}")
     elif own:
         advice.append(f"Stop and save {_join_nodes(own)}, which also reads the heights, then deploy again:{commands}")
-    if any(holder.is_returning and holder.block is None for holder in verdict.copies):
+    if any(map(_is_unread_backup, verdict.copies)):
         advice.append("Run `bevel-tui restore` again, which reads the heights of the restored volumes.")
     if foreign:
         advice.append(
@@ -186,6 +193,16 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
     else:
         advice.append("See docs/reference/recovery.md for the steps.")
     return "\n".join(advice)
+
+
+def _is_unread_backup(copy: LedgerCopy) -> bool:
+    return copy.is_returning and copy.volume == "restored" and copy.block is None
+
+
+def _format_deletion(proposal: Proposal, step: ReleaseStep) -> str:
+    cluster = proposal.running.clusters[step.cluster]
+    claims = " ".join(ref.name for ref in proposal.running.claims_of(step))
+    return f"\n  {kubectl(cluster.context, step.namespace, kubeconfig=cluster.kubeconfig)} delete pvc {claims}"
 
 
 def _format_save_commands(proposal: Proposal, step: ReleaseStep) -> str:

@@ -3,6 +3,7 @@
 import itertools
 import random
 from collections import Counter
+from dataclasses import replace
 
 import pytest
 
@@ -58,6 +59,9 @@ PARTNER = kept("x", None)
         ([*EQUAL[:2], kept("v3", None, "starting")], "v2 after v3 v1"),
         ([*EQUAL[:2], kept("v3", 2)], ""),
         ([*EQUAL[:2], kept("v3", 8), kept("p", 9)], "peer-ahead: p; v2 after v3 v1"),
+        ([*EQUAL[:2], kept("v3", None, "starting"), kept("p", 9)], "unknown-height: p v3; v2 after v3 v1"),
+        ([EQUAL[0], *(kept(name, None, is_unreachable=True) for name in ("v2", "v3"))], "unknown-height: v2 v3"),
+        ([EQUAL[0], LedgerCopy(make_node("v2"), "restored"), EQUAL[2], kept("p", 9)], "peer-ahead: p; v3 after v1"),
         ([*EMPTY[:2], kept("v3", 9)], "v2 after v3 v1"),
         ([*EMPTY[:2], restored("v3", 9)], "v2 after v3 v1"),
         ([*EQUAL, restored("p", 4), restored("q", None), empty("r")], ""),
@@ -82,6 +86,9 @@ def test_orderers(copies, expected):
         ([*EMPTY, kept("m", None, "starting")], "v3 v4 after v1 v2 m"),
         ([*EMPTY, PARTNER], "unknown-height: x; v3 v4 after v1 v2"),
         ([*EMPTY, empty("m")], ""),
+        ([*EMPTY, kept("m", 9, "stopped")], "empty-quorum: m"),
+        ([*EMPTY[:2], kept("v3", 8), kept("v4", 9)], "v2 after v3 v4 v1"),
+        ([replace(EMPTY[0], is_sole_founder=True), *EMPTY[1:], kept("m", 9)], "v4 v1 after v2 v3"),
         ([LedgerCopy(make_node("v1"), "replaced", "running", 8), *EMPTY[1:], kept("m", 9)], "v3 v4 after v1 v2"),
         ([*EQUAL, restored("v4", 7), restored("m", 6)], "v2 v3 after v4 v1"),
         ([empty("v1"), kept("m", 9)], "empty-quorum: m"),

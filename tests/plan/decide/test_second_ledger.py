@@ -5,7 +5,7 @@ import pytest
 from bevel_tui.plan.decide.ledger_copies import CATCHING_UP, check_voter_starts
 from bevel_tui.plan.decide.network_state import describe_as_checks
 from bevel_tui.plan.decide.second_ledger import needs_deployment
-from bevel_tui.plan.observed import fingerprints
+from bevel_tui.plan.observed import fingerprints, volume_marks
 from tests.plan.moving_world import CLAIM, deployed
 
 PEER = "east/bank-net/peer0"
@@ -87,3 +87,16 @@ def test_a_repair_does_not_bypass_the_stages(lost, is_refused):
     world.height = 9
     world.forget("old", lambda ref: ref.kind == CLAIM and lost in ref.name)
     assert needs_deployment("west/mint-bes/validator-1", world.propose(world.network, "operate")) == is_refused
+
+
+def test_volumes_that_were_replaced_one_at_a_time_resume_without_consent():
+    world = deployed("all-validators")
+    world.height = 9
+    world.stop(world.network)
+    for secret in world.select("old", "Secret"):
+        world.put("old", secret, annotations={fingerprints.ANNOTATION: fingerprints.format_mark("pay", {})})
+    assert world.propose(world.network).error is not None
+    opened = volume_marks.format_mark(volume_marks.VolumeMark(frozenset({("tool", "tool:1")})))
+    for claim in world.select("old", CLAIM):
+        world.put("old", claim, annotations={volume_marks.ANNOTATION: opened})
+    assert world.propose(world.network).error is None

@@ -19,6 +19,7 @@ from bevel_tui.plan.decide.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.errors import Code
 from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import Object
@@ -160,6 +161,7 @@ def _describe_stalled_sync(ctx: RunContext, wait: LedgerWait, lagging: Sequence[
             )
         else:
             remedy += "ask the other operators to restart their nodes, then deploy again."
+            remedy += f" As a last resort, --allow-destructive {GENESIS} starts the validators without those blocks."
     return Result.failed(
         f"{join_names([copy.node.release for copy in lagging])} received no blocks from the nodes that have "
         f"{verdict.service.name} up to block {block}. Starting more voters now would start a second ledger.",

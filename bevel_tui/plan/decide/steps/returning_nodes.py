@@ -20,16 +20,23 @@ from bevel_tui.plan.decide.decision import (
     ReturningNodes,
     pair_releases,
 )
-from bevel_tui.plan.decide.ledger_copies import CATCHING_UP, list_join_steps, list_ledger_claims, read_completion_times
+from bevel_tui.plan.decide.ledger_copies import (
+    CATCHING_UP,
+    REWOUND_TO,
+    list_join_steps,
+    list_ledger_claims,
+    read_completion_times,
+)
 from bevel_tui.plan.decide.newest_block import LedgerCopy, StartStage, StartVerdict
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.lost_objects import find_lost_results
 from bevel_tui.plan.observed.node_roles import find_consensus_container, find_loss_pattern, list_consensus_sets
-from bevel_tui.plan.observed.observed_state import ObservedState, select_each
+from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, select_each
 from bevel_tui.plan.observed.step_questions import LastLogLines
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.kubernetes.readiness import evaluate_readiness
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
 
 
@@ -37,7 +44,7 @@ def plan_returns(proposal: Proposal) -> Proposal:
     """Record in the proposal what must happen before nodes can start without their previous data."""
     decisions = _accept_lost_keys(proposal)
     starts = second_ledger.find_voter_starts(proposal)
-    backup_time = min(filter(None, (verdict.rewinds_to for verdict in starts.verdicts)), default="")
+    backup_time = _find_rewind_time(proposal, starts.verdicts)
     undone_jobs = _find_undone_jobs(proposal, backup_time) if backup_time else {}
     lost = LostResults({**undone_jobs, **find_lost_results(proposal, decisions).jobs})
     for step_id in lost.jobs:  # these steps must run
@@ -50,11 +57,11 @@ def plan_returns(proposal: Proposal) -> Proposal:
                 waits[step_id] += (wait,)
     returning = ReturningNodes(
         has_returning_voters=bool(returning_ids),
-        is_rewound=bool(backup_time),
+        rewound_to=backup_time,
         transfers=starts.transfers,
         waits=dict(waits),
         after={step_id: _list_earlier_steps(proposal, step_id, own) for step_id, own in waits.items()},
-        catching_up=_list_catching_up(proposal, returning_ids if waits else ()),
+        catching_up=_list_catching_up(proposal, returning_ids if waits or backup_time else ()),
         forgetful=_plan_leader_reset(proposal, returning_ids),
         lost=lost,
     )
@@ -128,15 +135,29 @@ def _list_former_voters(proposal: Proposal) -> list[ReleaseStep]:
     ]
 
 
-def _list_catching_up(proposal: Proposal, staged_ids: Container[str]) -> tuple[ReleaseStep, ...]:
-    """Return the voters that this run or an interrupted one starts in stages."""
+def _pair_voter_claims(proposal: Proposal) -> list[tuple[ReleaseStep, list[KubeObject]]]:
+    """Return the voters that this run manages, each with its claims."""
+    running = proposal.running
+    own = [step for step in _list_former_voters(proposal) if step.organization not in proposal.other_names]
+    return pair_each(lambda step: list_ledger_claims(running, step), filter(running.is_own, own))
 
-    def is_catching_up(step: ReleaseStep) -> bool:
-        claims = list_ledger_claims(proposal.running, step)
-        return step.id in staged_ids or any(CATCHING_UP in claim.annotations for claim in claims)
 
-    own = [step for step in _list_former_voters(proposal) if proposal.running.is_own(step)]
-    return tuple(select_each(is_catching_up, (step for step in own if step.organization not in proposal.other_names)))
+def _find_rewind_time(proposal: Proposal, verdicts: Sequence[StartVerdict]) -> str:
+    """Return the time of the backup that this run or an interrupted one takes a channel back to, or ""."""
+    times = [verdict.rewinds_to for verdict in verdicts]
+    for _, claims in _pair_voter_claims(proposal):
+        times += [claim.annotations.get(REWOUND_TO, "") for claim in claims]
+    return min(filter(None, times), default="")
+
+
+def _list_catching_up(proposal: Proposal, starting_ids: Container[str]) -> tuple[ReleaseStep, ...]:
+    """Return the voters in `starting_ids`, and those whose recovery an interrupted run has begun."""
+    steps = []
+    for step, claims in _pair_voter_claims(proposal):
+        is_begun = any(claim.annotations.keys() & {CATCHING_UP, REWOUND_TO} for claim in claims)
+        if is_begun or step.id in starting_ids:
+            steps.append(step)
+    return tuple(steps)
 
 
 def _plan_leader_reset(proposal: Proposal, returning_ids: Container[str]) -> OrderersWithLostBlocks | None:

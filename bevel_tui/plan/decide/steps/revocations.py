@@ -97,7 +97,7 @@ def _may_be_missing_lists(proposal: Proposal, org: OrganizationCertificates, rec
     The record is not trusted if the CA is being reinstalled, because the record or the ledger may then have been
     restored from a backup.
     """
-    if not is_published(org, record) or (record.lists and proposal.returning.is_rewound):
+    if not is_published(org, record) or (record.lists and proposal.returning.rewound_to):
         return True
     if not record.lists and not user_states.find_users(org):
         return False
