@@ -96,6 +96,7 @@ def command(
         pauses = list_pauses(network, [node.id for node in own_nodes if not releases or node.release in releases])
         question = f"Save the volumes of {place}? This stops {stopped_nodes}, a few at a time."
         confirm(question, yes=yes, details=tuple(map(str, pauses)))
+    named_context = options.find_named_context()
     backup_options = BackupOptions(
         recipients=keys,
         folder=folder,
@@ -103,7 +104,7 @@ def command(
         releases=releases,
         vault=vault,
         kubeconfig=kubeconfig,
-        retired_contexts=options.list_searched_contexts(),
+        retired_contexts=(named_context,) if named_context else (),
     )
 
     async def back_up() -> None:

@@ -546,13 +546,17 @@ def get_context_options() -> tuple[str, ...]:
     return _get_option_values(_CONTEXTS)
 
 
-def list_searched_contexts() -> tuple[str, ...]:
-    """Return the contexts in which the user asked to look up the network by name. There are none with a preset file."""
+def find_named_context() -> str | None:
+    """Return the context in ``NAME --context CONTEXT``, by which the user asks for one particular cluster.
+
+    Return None for a preset file or several contexts, which describe the whole network and may be outdated.
+    """
     from bevel_tui.cli.common.deployed_network import strip_cluster
 
-    if _FOUND not in click.get_current_context().meta:
-        return ()
-    return tuple(map(strip_cluster, get_context_options()))
+    contexts = get_context_options()
+    if _FOUND not in click.get_current_context().meta or len(contexts) != 1:
+        return None
+    return strip_cluster(contexts[0])
 
 
 def get_namespace_options() -> tuple[str, ...]:
