@@ -207,10 +207,9 @@ async def test_a_chain_that_grew_from_one_validator_returns_without_volumes(depl
     await scene.lose("east")
     ((height, first),) = blocks(scene, "west").values()
     await scene.restore(backup, tmp_path, volumes=False)
-    stalled = (await scene.deploy())[-1]  # the member only dials the validators that it knew when it started
-    assert stalled.remedy.endswith("-n beta-bes delete pod besu-node-member-beta-1-0")
-    members = find_nodes(scene.world, "member")
-    await scale(scene.world, members, 0)
-    await scale(scene.world, members, 1)
+    refusal = (await scene.deploy())[-1]
+    assert "-n beta-bes scale statefulset besu-node-member-beta-1 --replicas=0" in refusal.remedy
+    await scale(scene.world, find_nodes(scene.world, "member"), 0)
+    await scene.back_up("saved", "west")
     await scene.recover()
     assert all(number >= height and block == first for number, block in blocks(scene, "east", "west").values())

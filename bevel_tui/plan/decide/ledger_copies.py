@@ -271,9 +271,10 @@ def _plan_transfers(
     if any(service.channel for service in services):
         return plan_transfers(proposal.running, proposal.network, targets)
     if len(voters) != 1:
-        return ()
-    stopped = [copy.node for copy in copies if copy.node.managed and copy.state != "running"]
-    sources = [steps[node] for node in stopped if node not in voters]
+        founders = [steps[copy.node] for copy in copies if copy.is_sole_founder and copy.volume != "kept"]
+        targets = [step for step in targets if step in founders]
+    stopped = [steps[copy.node] for copy in copies if copy.node.managed and copy.state != "running"]
+    sources = [step for step in stopped if step not in targets]
     return plan_transfers(proposal.running, proposal.network, targets, sources)
 
 

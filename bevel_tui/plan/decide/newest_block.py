@@ -91,6 +91,11 @@ class StartVerdict:
         return [voter for voter in self.voters if voter.is_returning]
 
     @property
+    def empty_founder(self) -> LedgerCopy | None:
+        """The genesis block's only validator, if it starts with an empty volume."""
+        return next((voter for voter in self.returning if voter.is_sole_founder and voter.volume == "empty"), None)
+
+    @property
     def rewinds_to(self) -> str:
         """The time of the backup that a channel continues from, or "" if an orderer has kept a longer log."""
         if not self.is_raft or any(voter.volume == "kept" for voter in _list_leading_orderers(self)):
@@ -116,6 +121,9 @@ def check_start(service: Service, copies: Sequence[LedgerCopy], stage_size: int)
         return verdict
     if has_all_blocks_of(service, {voter.node for voter in survivors}):  # some only need time to catch up
         return _add_stages(verdict, stage_size)
+    if stage_size and verdict.empty_founder is not None:  # at block 0, it is a quorum by itself
+        others = sorted((copy for copy in copies if copy.block != 0), key=lambda copy: -(copy.block or 0))
+        return replace(verdict, danger="empty-quorum" if others else None, holders=tuple(others), block=0)
     can_download = stage_size > 0 and service.quorum.needed > 1 and not verdict.is_raft
     sources = [copy for copy in (copies if can_download else verdict.voters) if copy.state != "stopped"]
     verdict = _add_stages(replace(verdict, block=_find_highest(sources)), stage_size)
@@ -260,7 +268,6 @@ def _plan_validator_stages(verdict: StartVerdict, stage_size: int) -> list[Start
     present = _list_present_voters(verdict)
     lagging = [voter for voter in present if voter.block is None or not _is_current(verdict, voter)]
     behind = sorted(verdict.returning, key=lambda voter: (voter.block is not None, -(voter.block or 0)))
-    behind.sort(key=lambda voter: voter.is_sole_founder)  # by then, the others have resumed the chain
     others = [copy for copy in verdict.copies if copy not in verdict.returning and copy.state != "stopped"]
     # a quorum must also wait for the stopped holders, which only report their height once they run
     stopped_holders = [copy for copy in others if copy.state == "starting" and copy.block in (None, verdict.block)]

@@ -123,7 +123,9 @@ def _explain_danger(verdict: StartVerdict) -> str:
     voters = _join_nodes(verdict.returning)
     if verdict.danger == "unequal-copies":
         return f"{voters} may have different copies of {ledger}."
-    if all(voter.volume == "empty" for voter in verdict.voters):
+    if verdict.empty_founder is not None:
+        start = f"{verdict.empty_founder.node} would start {ledger} from block 0 with an empty volume"
+    elif all(voter.volume == "empty" for voter in verdict.voters):
         start = f"{voters} would start {ledger} from block 0 with an empty volume"
         if verdict.block:
             start = f"{voters} would download {ledger} up to block {verdict.block}"
@@ -155,7 +157,7 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
     steps = {step.id: step for step in select_releases(proposal.former_steps)}
     own = [holder for holder in verdict.holders if holder.node.managed and not _is_unread_backup(holder)]
     foreign = [holder for holder in verdict.holders if not holder.node.managed]
-    is_sole_validator = not verdict.is_raft and len(verdict.voters) == 1
+    is_sole_validator = not verdict.is_raft and (len(verdict.voters) == 1 or verdict.empty_founder is not None)
     if platform(proposal.network.platform.type).checks().recovery is None:
         return f"Check in the logs of {_join_nodes(verdict.holders)} whether they have newer blocks, and back up their volumes."
     if is_sole_validator:
@@ -182,7 +184,9 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
         advice.append(f"Stop and save {_join_nodes(own)}, which also reads the heights, then deploy again:{commands}")
     if any(map(_is_unread_backup, verdict.copies)):
         advice.append("Run `bevel-tui restore` again, which reads the heights of the restored volumes.")
-    if foreign:
+    if any(holder.block is not None for holder in foreign):
+        advice.append(f"Ask the operators of {_join_nodes(foreign)} to stop those nodes and save their volumes.")
+    elif foreign:
         advice.append(
             f"Ask the operators of {_join_nodes(foreign)} whether they have blocks after block {verdict.block}."
         )

@@ -88,7 +88,7 @@ def test_orderers(copies, expected):
         ([*EMPTY, empty("m")], ""),
         ([*EMPTY, kept("m", 9, "stopped")], "empty-quorum: m"),
         ([*EMPTY[:2], kept("v3", 8), kept("v4", 9)], "v2 after v3 v4 v1"),
-        ([replace(EMPTY[0], is_sole_founder=True), *EMPTY[1:], kept("m", 9)], "v4 v1 after v2 v3"),
+        ([replace(EMPTY[0], is_sole_founder=True), *EMPTY[1:], kept("m", 9)], "empty-quorum: m"),
         ([LedgerCopy(make_node("v1"), "replaced", "running", 8), *EMPTY[1:], kept("m", 9)], "v3 v4 after v1 v2"),
         ([*EQUAL, restored("v4", 7), restored("m", 6)], "v2 v3 after v4 v1"),
         ([empty("v1"), kept("m", 9)], "empty-quorum: m"),
