@@ -67,7 +67,8 @@ def check_voter_starts(proposal: Proposal) -> VoterStarts:
         return VoterStarts()
     copies = apply_to_each(lambda node: _describe_copy(proposal, facts, node, steps[node]), steps)
     returning = [copy for copy in copies if copy.is_returning and copy.node in candidates]
-    if all(_is_resuming(proposal.running, copy, steps[copy.node]) for copy in returning):
+    could_catch_up = len(list_nodes(facts.deployed, "validator")) != 1
+    if all(could_catch_up and _is_resuming(proposal.running, copy, steps[copy.node]) for copy in returning):
         return VoterStarts()
     has_run = _has_ledger_run(proposal, facts, steps)
     readings = _read_heights(proposal, [copy for copy in copies if has_run or copy.node.managed])

@@ -169,6 +169,14 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
         deletions = "".join(_format_deletion(proposal, steps[holder.node.id]) for holder in own)
         return f"{commands}\nOnly when you have verified that copy, delete all of their claims:{deletions}"
     advice = []
+    for voter in verdict.returning:
+        step = steps[voter.node.id]
+        is_obstacle = voter.volume != "restored" and (is_sole_validator or verdict.danger == "empty-quorum")
+        if is_obstacle and proposal.running.claims_of(step):
+            advice.append(
+                f"The new volume of {voter.node} is never overwritten. Unless you copied the chain into it, first save and delete it:"
+                f"{_format_save_commands(proposal, step)}{_format_deletion(proposal, step)}"
+            )
     silent = [holder for holder in own if holder.state == "running" and holder.block is None]
     if silent:
         advice.append(

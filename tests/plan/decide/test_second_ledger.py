@@ -89,8 +89,9 @@ def test_a_repair_does_not_bypass_the_stages(lost, is_refused):
     assert needs_deployment("west/mint-bes/validator-1", world.propose(world.network, "operate")) == is_refused
 
 
-def test_volumes_that_were_replaced_one_at_a_time_resume_without_consent():
-    world = deployed("all-validators")
+@pytest.mark.parametrize("layout", ["all-validators", "only-validator"])
+def test_a_replaced_volume_resumes_without_consent_only_if_its_node_could_catch_up(layout):
+    world = deployed(layout)
     world.height = 9
     world.stop(world.network)
     for secret in world.select("old", "Secret"):
@@ -99,4 +100,6 @@ def test_volumes_that_were_replaced_one_at_a_time_resume_without_consent():
     opened = volume_marks.format_mark(volume_marks.VolumeMark(frozenset({("tool", "tool:1")})))
     for claim in world.select("old", CLAIM):
         world.put("old", claim, annotations={volume_marks.ANNOTATION: opened})
-    assert world.propose(world.network).error is None
+    error = world.propose(world.network).error
+    assert (error is None) == (layout == "all-validators")
+    assert error is None or "-n mint-bes delete pvc data-besu-node-validator-1-0\n" in error.remedy
