@@ -138,18 +138,21 @@ def _report_at(node: LedgerMetrics, code: str, summary: str, evidence: Iterable[
 
 
 def _confirm_channels(channels: Sequence[ChannelHealth], cluster: str) -> CheckResult:
-    summary = "every channel has a leader, and all its peers have the same blocks"
+    summary = "every channel has a leader, and none of the peers that responded is behind"
     target = f"the channels of {cluster}"
     evidence = tuple(map(_describe_channel, channels))
     return CheckResult(id=_CHANNELS, cluster=cluster, target=target, status="ok", summary=summary, evidence=evidence)
 
 
 def _confirm_blocks(nodes: Sequence[LedgerMetrics], cluster: str) -> list[CheckResult]:
+    compared = [number for node in nodes for number in node.hashes if all(one.hashes.get(number) for one in nodes)]
     if len(nodes) < 2:
         return []
-    number = min(node.height or 0 for node in nodes)
+    number = max(compared, default=0)
     target = f"the nodes of {cluster}"
-    summary = f"the nodes in {cluster} have the same blocks as all other nodes, at least up to block {number}"
+    summary = (
+        f"the nodes in {cluster} have the same blocks as all other nodes that responded, at least up to block {number}"
+    )
     evidence = tuple(f"{node.node}: latest block {node.height}" for node in nodes if node.cluster == cluster)
     return [CheckResult(id=_BLOCKS, cluster=cluster, target=target, status="ok", summary=summary, evidence=evidence)]
 
