@@ -213,3 +213,45 @@ async def test_a_chain_that_grew_from_one_validator_returns_without_volumes(depl
     await scene.back_up("saved", "west")
     await scene.recover()
     assert all(number >= height and block == first for number, block in blocks(scene, "east", "west").values())
+
+
+async def put_back(scene, node, files):
+    await scale(scene.world, [node], 0)
+    await scene.delete_claims(node)
+    await scene.restore(*files)
+
+
+async def check_abandoned_branch(scene, word, write):
+    """Recover everything from an early backup, and then restore one node from a later one."""
+    early = await scene.back_up("early", "east", "west")
+    await write(1)
+    late = await scene.back_up("late", "west")
+    await scene.lose("east", "west")
+    for cluster in ("east", "west"):
+        await scene.restore(*early[cluster])
+    await scene.recover()
+    await write(5)
+    (node,) = find_nodes(scene.world, word)
+    await put_back(scene, node, late["west"])
+    refusal = (await scene.deploy(allow_destructive=("older-volume",)))[-1]
+    assert refusal.code == "destructive-change" and f"-{node.name}-0\n" in refusal.remedy, refusal
+    await put_back(scene, node, early["west"])
+    await scene.recover()
+
+
+@pytest.mark.repeated
+@with_deployed_copy(SPREAD)
+async def test_a_peer_does_not_start_on_an_abandoned_branch(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+
+    async def write(amount):
+        write_blocks(scene.world, amount)
+
+    await check_abandoned_branch(scene, "peernode", write)
+
+
+@pytest.mark.repeated
+@with_deployed_copy(SMALL)
+async def test_a_member_does_not_start_on_an_abandoned_branch(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    await check_abandoned_branch(scene, "member", lambda amount: scene.world.clock.sleep(600 * amount))

@@ -11,11 +11,13 @@ import base64
 from collections.abc import AsyncIterator, Container, Mapping, Sequence
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.module_protocols import HashReader
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.ledger_facts import HASH_DIGITS
 from bevel_tui.reachability.protocols.dialer import Dialer
@@ -50,7 +52,7 @@ async def add_block_hashes(
     states = [state for state in states if (state.node.organization, state.node.release) not in silent]
     if len(states) < 2:
         return tuple(figures)
-    querier = _HashQuerier(shape.network, reader, clients)
+    querier = HashQuerier(shape.network, reader, clients)
     if shape.metrics is None:
         figures = list(filter(None, await gather_all(map(querier.read_height, states))))
     hashed: dict[LedgerMetrics, LedgerMetrics] = {}
@@ -66,13 +68,24 @@ def list_shared_blocks(own: LedgerMetrics, figures: Sequence[LedgerMetrics], unc
     return sorted(number for number in numbers if number > 0)
 
 
+class NodePod(NamedTuple):
+    """A node's pod, for callers that have no snapshot."""
+
+    node: LedgerNode
+    cluster: str
+    pod: str
+
+
 @dataclass(frozen=True, slots=True)
-class _HashQuerier:
+class HashQuerier:
+    """Queries nodes through port forwards. `clients` is keyed by cluster."""
+
     network: Network
     reader: HashReader
     clients: Mapping[str, ClusterClient]
 
     async def read_height(self, state: NodeState) -> LedgerMetrics | None:
+        """Return a node's height, or None if it does not respond."""
         node = state.node
         with suppress(*_FAILURES):
             async with self._forward_port(state) as target:
@@ -88,11 +101,14 @@ class _HashQuerier:
         unconfirmed = self.reader.count_unconfirmed(self.network)
         blocks = [(one.channel, number) for one in own for number in list_shared_blocks(one, figures, unconfirmed)]
         by_channel: dict[str, dict[int, str]] = {}
-        for (channel, number), block_hash in (await self._read_hashes(state, blocks)).items():
+        for (channel, number), block_hash in (await self.read_hashes(state, blocks)).items():
             by_channel.setdefault(channel, {})[number] = block_hash[:HASH_DIGITS]
         return {one: replace(one, hashes=by_channel.get(one.channel, {})) for one in own}
 
-    async def _read_hashes(self, state: NodeState, blocks: Sequence[tuple[str, int]]) -> dict[tuple[str, int], str]:
+    async def read_hashes(
+        self, state: NodeState | NodePod, blocks: Sequence[tuple[str, int]]
+    ) -> dict[tuple[str, int], str]:
+        """Return the hashes of the (channel, number) pairs that the node delivers."""
         if not blocks:
             return {}
         with suppress(*_FAILURES):
@@ -102,7 +118,7 @@ class _HashQuerier:
                 )
         return {}
 
-    async def _read_secret(self, state: NodeState) -> dict[str, bytes]:
+    async def _read_secret(self, state: NodeState | NodePod) -> dict[str, bytes]:
         if not self.reader.SECRET:
             return {}
         ref = ObjectRef("v1", "Secret", self.reader.SECRET.format(release=state.node.release), state.node.namespace)
@@ -110,7 +126,7 @@ class _HashQuerier:
         return {key: base64.b64decode(value) for key, value in data.items()}
 
     @asynccontextmanager
-    async def _forward_port(self, state: NodeState) -> AsyncIterator[Target]:
+    async def _forward_port(self, state: NodeState | NodePod) -> AsyncIterator[Target]:
         node = state.node
         seconds = self.network.probe.timeout
         forwarding = self.clients[state.cluster].forward_port(node.namespace, state.pod, self.reader.PORTS[node.role])

@@ -10,7 +10,9 @@ from dataclasses import replace
 from bevel_tui.clusters.cluster_ledger import ClusterLedger
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.plan.observed.node_roles import list_ledger_sets
+from bevel_tui.clusters.nodes.block_hashes import HashQuerier, NodePod
+from bevel_tui.network.services import list_ledger_nodes
+from bevel_tui.plan.observed.node_roles import list_consensus_sets, list_ledger_sets
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
@@ -36,7 +38,8 @@ async def read_newest_blocks(clusters: Mapping[str, ConnectedCluster], question:
         for endpoint in (one for one in step.endpoints if one.probe == recovery.probe):
             if step.managed and step.cluster in clusters:
                 with suppress(*_FAILURES):
-                    return await _read_forwarded(clusters[step.cluster], question, recovery, step, endpoint)
+                    channels = await _read_forwarded(clusters[step.cluster], question, recovery, step, endpoint)
+                    return await _add_hashes(clusters[step.cluster], question, step, channels)
             with suppress(*_FAILURES):
                 return await _read_public(clusters, question, recovery, endpoint)
         return None
@@ -57,6 +60,25 @@ async def _read_forwarded(
     async with asyncio.timeout(2 * seconds), forwarding as port:
         target = Target("localhost", port, "127.0.0.1", Dialer(), seconds)
         return await recovery.read_blocks(NodeAccess(replace(endpoint, protocol="http"), target))
+
+
+async def _add_hashes(
+    access: ConnectedCluster, question: NewestBlocks, step: ReleaseStep, channels: Sequence[LedgerMetrics]
+) -> Sequence[LedgerMetrics]:
+    """Add a voter's hashes of the requested blocks, on a ledger whose blocks are final."""
+    network = question.network
+    reader = platform(network.platform.type).hash_reader() if question.hashed and list_consensus_sets(step) else None
+    node = next((node for node in list_ledger_nodes(network) if node.id == step.id), None)
+    if reader is None or node is None or reader.count_unconfirmed(network):
+        return channels
+    heights = {figures.channel: figures.height or 0 for figures in channels}
+    blocks = [(channel, number) for channel, number in question.hashed if number <= heights.get(channel, 0)]
+    querier = HashQuerier(network, reader, {step.cluster: access.client})
+    pod = NodePod(node, step.cluster, f"{list_ledger_sets(step)[0].name}-0")
+    hashes: dict[str, dict[int, str]] = {}
+    for (channel, number), block_hash in (await querier.read_hashes(pod, blocks)).items():
+        hashes.setdefault(channel, {})[number] = block_hash
+    return [replace(figures, hashes=hashes.get(figures.channel, {})) for figures in channels]
 
 
 async def _read_public(

@@ -26,9 +26,10 @@ from bevel_tui.plan.observed.node_roles import (
 )
 from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, apply_to_each
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
+from bevel_tui.plan.observed.stored_positions import read_stored_positions
 from bevel_tui.plan.observed.stored_records import read_backup_time
 from bevel_tui.plan.observed.volume_marks import is_claim_of
-from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.plan.step_queries import add_dependent_ids, list_rendered, map_needs, select_releases
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -54,7 +55,7 @@ class VoterStarts:
 
 
 def check_voter_starts(proposal: Proposal) -> VoterStarts:
-    """Apply `newest_block` to the observed state. The result is empty if no voter starts without its data."""
+    """Apply `newest_block` to the observed state. The result is empty if no node starts on data that could fork."""
     facts = proposal.former_state
     members = platform(proposal.network.platform.type).members()
     if facts is None or members is None or facts.applied.platform.joins_chain:
@@ -62,11 +63,11 @@ def check_voter_starts(proposal: Proposal) -> VoterStarts:
     if facts.applied.platform.type != proposal.network.platform.type:
         return VoterStarts()
     steps = _find_ledger_steps(proposal, facts)
-    candidates = [node for node in steps if node.role in members.ROLES]
-    if set(apply_to_each(lambda node: _classify_volume(proposal, steps[node]), candidates)) <= {"kept"}:
+    if set(apply_to_each(partial(_classify_volume, proposal), steps.values())) <= {"kept"}:
         return VoterStarts()
     copies = apply_to_each(lambda node: _describe_copy(proposal, facts, node, steps[node]), steps)
-    returning = [copy for copy in copies if copy.is_returning and copy.node in candidates]
+    returning = [copy for copy in copies if copy.is_returning]
+    returning = [copy for copy in returning if copy.node.role in members.ROLES or copy.volume == "restored"]
     could_catch_up = len(list_nodes(facts.deployed, "validator")) != 1
     if all(could_catch_up and _is_resuming(proposal.running, copy, steps[copy.node]) for copy in returning):
         return VoterStarts()
@@ -76,7 +77,7 @@ def check_voter_starts(proposal: Proposal) -> VoterStarts:
     if not has_run and not has_blocks:
         return VoterStarts()
     if has_run:
-        copies = [_mark_unreachable(facts, copy, steps[copy.node], readings) for copy in copies]
+        copies = [_mark_unreachable(proposal, copy, steps[copy.node], readings) for copy in copies]
     services = _list_voting_services(proposal, facts, copies, can_query=has_blocks)
     transfers = _plan_transfers(proposal, services, copies, steps)
     verdicts = []
@@ -179,7 +180,16 @@ def _describe_copy(proposal: Proposal, facts: PermanentFacts, node: LedgerNode, 
         state = "stopped"
     backup = max(map(read_backup_time, list_ledger_claims(proposal.running, step)), default="")
     is_sole_founder = list_nodes(facts.founding, "validator") == [(node.organization, node.release)]
-    return LedgerCopy(node, volume, state, backup=backup, is_sole_founder=is_sole_founder)
+    dependents = _list_dependents(proposal, facts, step)
+    return LedgerCopy(node, volume, state, backup=backup, is_sole_founder=is_sole_founder, dependents=dependents)
+
+
+def _list_dependents(proposal: Proposal, facts: PermanentFacts, step: ReleaseStep) -> frozenset[str]:
+    """Return the steps that need the scripts and certificates that an organization's first orderer has yet to install."""
+    orderers = [name for owner, name in list_nodes(facts.applied, "orderer") if owner == step.organization]
+    if orderers[:1] != [step.release] or proposal.running.revisions(step):
+        return frozenset()
+    return frozenset(add_dependent_ids(map_needs(proposal.plan.steps), [step.id]))
 
 
 def _is_resuming(running: ObservedState, copy: LedgerCopy, step: ReleaseStep) -> bool:
@@ -219,18 +229,29 @@ def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadi
     orderer_ids = tuple(node_id for node_id in node_ids if find_loss_pattern(steps[node_id]))
     other_ids = tuple(node_id for node_id in node_ids if node_id not in orderer_ids)
     plan = replace(proposal.plan, steps=proposal.former_steps)
+    last_blocks = []
+    for copy in copies:
+        is_restored = copy.is_returning and copy.volume == "restored"
+        positions = read_stored_positions(running, steps[copy.node.id]) if is_restored else None
+        last_blocks += [(channel, position.height - 1) for channel, position in (positions or {}).items()]
+    hashed = tuple(sorted({block for block in last_blocks if block[1] > 0}))
     readings: NodeReadings = {}
     for group in (other_ids, orderer_ids):
         if group:
-            readings = {**readings, **running.answer(NewestBlocks(group, proposal.network, plan))}
+            responses = running.answer(NewestBlocks(group, proposal.network, plan, hashed))
+            readings = {**readings, **responses}
     return readings
 
 
-def _mark_unreachable(facts: PermanentFacts, copy: LedgerCopy, step: ReleaseStep, readings: NodeReadings) -> LedgerCopy:
-    """Mark another operator's node if it is silent although anyone may query it."""
-    recovery = platform(facts.applied.platform.type).checks().recovery
-    if recovery is None or copy.node.managed or step.id in readings:
+def _mark_unreachable(proposal: Proposal, copy: LedgerCopy, step: ReleaseStep, readings: NodeReadings) -> LedgerCopy:
+    """Mark a silent node if its pod is not ready, or if it is another operator's and anyone may query it."""
+    recovery = platform(proposal.network.platform.type).checks().recovery
+    if recovery is None or copy.state != "running" or step.id in readings:
         return copy
+    if copy.node.managed:
+        workloads = proposal.running.namespace(step.cluster, step.namespace).stateful_sets
+        is_ready = any(workload.ready_replicas for workload in workloads if workload.ref in list_ledger_sets(step))
+        return replace(copy, is_unreachable=not is_ready)
     is_public = any(one.probe == recovery.probe and one.exposed and not one.token for one in step.endpoints)
     return replace(copy, is_unreachable=is_public)
 
@@ -296,7 +317,8 @@ def _add_block(
     running = proposal.running
     figures = readings.get(step.id, {}).get(channel)
     if figures is not None:
-        return replace(copy, state="running", block=figures.height, has_leader=figures.has_leader)
+        hashes = tuple(figures.hashes.items())
+        return replace(copy, state="running", block=figures.height, has_leader=figures.has_leader, hashes=hashes)
     if step.id in readings and copy.volume == "replaced":
         return replace(copy, volume="empty", block=0, needs_join=True)
     if copy.state == "running":
@@ -306,9 +328,12 @@ def _add_block(
         volume = "restored" if copy.volume == "empty" else copy.volume
         if not positions[channel].height and volume == "restored":  # an interrupted transfer has left partial files
             return replace(copy, volume="empty", block=0)
-        return replace(copy, volume=volume, block=max(positions[channel].height - 1, 0), position=positions[channel])
+        position = positions[channel]
+        block = max(position.height - 1, 0)
+        hashes = ((block, position.last_hash),) if position.last_hash else ()
+        return replace(copy, volume=volume, block=block, position=position, hashes=hashes)
     if positions is not None or copy.volume == "empty":
-        return replace(copy, block=0, position=(), needs_join=True)
+        return replace(copy, block=0, position=(), needs_join=bool(_list_joins(proposal, step)))
     joins = [join for join in _list_joins(proposal, step) if join.release == channel and copy.volume == "replaced"]
     if any(_is_join_lost(running, join, step) for join in joins):
         return replace(copy, volume="empty", block=0, needs_join=True)

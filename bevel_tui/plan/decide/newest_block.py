@@ -26,7 +26,7 @@ VolumeState = Literal["kept", "restored", "replaced", "empty"]
 #: whether the node takes part already, will do so after this run, or stays stopped
 RunState = Literal["running", "starting", "stopped"]
 #: why the voters cannot start safely. Each one is the `Effect.code` of a rule in gate_table.toml
-Danger = Literal["peer-ahead", "unequal-copies", "empty-quorum", "holder-ahead", "unknown-height"]
+Danger = Literal["other-branch", "peer-ahead", "unequal-copies", "empty-quorum", "holder-ahead", "unknown-height"]
 
 #: how many blocks a validator may trail the others on a live chain, because the heights are read a moment apart
 _MAX_LAG = 3
@@ -48,10 +48,14 @@ class LedgerCopy:
     has_leader: bool | None = None
     #: whether the node's volume has nothing of the channel, not even its first block
     needs_join: bool = False
-    #: whether it is another operator's node, and its public endpoint does not respond. It may have been lost too
+    #: whether it should respond but is down, so that it may have been lost too
     is_unreachable: bool = False
     #: whether it is the only validator in the genesis block, and so needs no other to continue from there
     is_sole_founder: bool = False
+    #: (number, hash) of the last block in a restored volume, or of a running voter's blocks with those numbers
+    hashes: tuple[tuple[int, str], ...] = ()
+    #: the step IDs of the nodes that cannot start before this one, because they need its release
+    dependents: frozenset[str] = frozenset()
 
     @property
     def is_returning(self) -> bool:
@@ -65,6 +69,11 @@ class StartStage:
 
     voters: tuple[LedgerCopy, ...]
     awaited: tuple[LedgerCopy, ...]
+
+    def list_blocked(self, voter: LedgerCopy) -> list[LedgerCopy]:
+        """Return the awaited nodes that a voter cannot wait for. One that has yet to join can wait after it starts."""
+        starting = [copy for copy in self.awaited if copy.state == "starting" and not voter.needs_join]
+        return [copy for copy in starting if copy.node.id in voter.dependents]
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,8 +123,32 @@ def check_start(service: Service, copies: Sequence[LedgerCopy], stage_size: int)
     `stage_size` is the most validators that may download the ledger at once, or 0 if their progress cannot be read.
     """
     verdict = StartVerdict(service, tuple(copies), block=_find_highest(copies))
+    diverging = [copy for copy in copies if _is_on_other_branch(verdict, copy)]
+    if diverging:
+        block = _find_highest(voter for voter in verdict.voters if voter.state == "running")
+        return replace(verdict, danger="other-branch", holders=tuple(diverging), block=block)
     if not verdict.returning:
         return verdict
+    verdict = _check_quorum(verdict, stage_size)
+    blocked = [copy for stage in verdict.stages for voter in stage.voters for copy in stage.list_blocked(voter)]
+    if blocked and not verdict.danger:
+        return replace(verdict, danger="unknown-height", holders=tuple(dict.fromkeys(blocked)))
+    return verdict
+
+
+def _is_on_other_branch(verdict: StartVerdict, copy: LedgerCopy) -> bool:
+    """Return whether a quorum is already running without the last block of a restored volume."""
+    running = [voter for voter in verdict.voters if voter.state == "running" and voter.block is not None]
+    has_quorum = verdict.service.quorum.is_met({voter.node for voter in running})
+    if not has_quorum or not copy.is_returning or copy.volume != "restored" or copy.block is None:
+        return False
+    hashes = {entry for voter in running for entry in voter.hashes if entry[0] == copy.block}
+    return copy.block > _find_highest(running) or (bool(hashes and copy.hashes) and hashes.isdisjoint(copy.hashes))
+
+
+def _check_quorum(verdict: StartVerdict, stage_size: int) -> StartVerdict:
+    service = verdict.service
+    copies = verdict.copies
     survivors = _list_survivors(verdict)
     if has_all_blocks_of(service, {voter.node for voter in survivors if _is_current(verdict, voter)}):
         return verdict
@@ -186,7 +219,7 @@ def _find_danger(
         positions = {voter.position for voter in restored}
         if len(restored) > 1 and not _list_leading_orderers(verdict) and (None in positions or len(positions) > 1):
             return "unequal-copies", restored
-        peers = [copy for copy in ahead if copy not in verdict.voters and copy.node.managed and copy.state != "stopped"]
+        peers = [copy for copy in ahead if copy not in verdict.voters and copy.state != "stopped"]
         if peers and not unread:
             return "peer-ahead", peers
     if ahead and not unread:

@@ -53,6 +53,8 @@ def needs_deployment(node_id: str, proposal: Proposal) -> bool:
     """Return whether starting a node on its own would bypass a refusal, or a step that its return needs."""
     starts = check_voter_starts(proposal)
     for verdict in starts.verdicts:
+        if verdict.danger == "other-branch" and any(copy.node.id == node_id for copy in verdict.holders):
+            return True
         is_returning = any(voter.node.id == node_id for voter in verdict.returning)
         if is_returning and (verdict.danger or verdict.stages or verdict.rewinds_to or starts.transfers):
             return True
@@ -89,7 +91,7 @@ def _describe_rewind(proposal: Proposal, verdict: StartVerdict) -> str:
 
 
 def _describe_danger(proposal: Proposal, verdict: StartVerdict) -> Effect:
-    node = verdict.returning[0].node
+    node = (verdict.returning or verdict.holders)[0].node
     cluster = proposal.running.clusters[node.cluster]
     consent = _CONSENTS.get(verdict.danger, "")
     words = {
@@ -120,6 +122,9 @@ def _join_nodes(copies: Iterable[LedgerCopy]) -> str:
 
 def _explain_danger(verdict: StartVerdict) -> str:
     ledger = verdict.service.name
+    if verdict.danger == "other-branch":
+        ends = join_names([f"{copy.node} ends at block {copy.block}" for copy in verdict.holders])
+        return f"The restored volume of {ends}, which is not part of {ledger} as its voters have it, up to block {verdict.block}."
     voters = _join_nodes(verdict.returning)
     if verdict.danger == "unequal-copies":
         return f"{voters} may have different copies of {ledger}."
@@ -157,6 +162,8 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
     steps = {step.id: step for step in select_releases(proposal.former_steps)}
     own = [holder for holder in verdict.holders if holder.node.managed and not _is_unread_backup(holder)]
     foreign = [holder for holder in verdict.holders if not holder.node.managed]
+    if verdict.danger == "other-branch":
+        return "".join(_format_deletion(proposal, steps[holder.node.id]) for holder in own)
     is_sole_validator = not verdict.is_raft and (len(verdict.voters) == 1 or verdict.empty_founder is not None)
     if platform(proposal.network.platform.type).checks().recovery is None:
         return f"Check in the logs of {_join_nodes(verdict.holders)} whether they have newer blocks, and back up their volumes."
@@ -166,6 +173,10 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
         own = [holder for holder in own if holder.block is None]
     commands = "".join(_format_save_commands(proposal, steps[holder.node.id]) for holder in own)
     if verdict.danger == "peer-ahead":
+        if foreign:
+            commands += f"\n  This run does not manage {_join_nodes(foreign)}. Ask their operators, or deploy without --as if they are yours."
+        if not own:
+            return commands
         deletions = "".join(_format_deletion(proposal, steps[holder.node.id]) for holder in own)
         return f"{commands}\nOnly when you have verified that copy, delete all of their claims:{deletions}"
     advice = []
@@ -190,6 +201,13 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
         advice.append(f"Orderers cannot fetch blocks from peers. Save the blocks of {_join_nodes(own)}:{commands}")
     elif own:
         advice.append(f"Stop and save {_join_nodes(own)}, which also reads the heights, then deploy again:{commands}")
+    for stage in verdict.stages:
+        for voter in filter(stage.list_blocked, stage.voters):
+            if voter.volume == "restored":
+                advice.append(
+                    f"{voter.node} has to start first. With an empty volume, it can wait for the other orderers:"
+                    f"{_format_deletion(proposal, steps[voter.node.id])}"
+                )
     if any(map(_is_unread_backup, verdict.copies)):
         advice.append("Run `bevel-tui restore` again, which reads the heights of the restored volumes.")
     if any(holder.block is not None for holder in foreign):

@@ -64,6 +64,8 @@ class NewestBlocks(Question[NodeReadings]):
     nodes: tuple[str, ...]
     network: Network = field(compare=False, repr=False)
     plan: Plan = field(compare=False, repr=False)
+    #: the (channel, number) of blocks whose full hashes this operator's voters also report
+    hashed: tuple[tuple[str, int], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -44,6 +44,7 @@ def summarize(verdict):
 
 EQUAL = [restored("v1", 5), restored("v2", 5), restored("v3", 5)]
 EMPTY = [empty(f"v{number}") for number in range(1, 5)]
+FIRST = replace(EQUAL[0], dependents=frozenset({make_node("v2").id}))
 PARTNER = kept("x", None)
 
 
@@ -62,6 +63,14 @@ PARTNER = kept("x", None)
         ([*EQUAL[:2], kept("v3", None, "starting"), kept("p", 9)], "unknown-height: p v3; v2 after v3 v1"),
         ([EQUAL[0], *(kept(name, None, is_unreachable=True) for name in ("v2", "v3"))], "unknown-height: v2 v3"),
         ([EQUAL[0], LedgerCopy(make_node("v2"), "restored"), EQUAL[2], kept("p", 9)], "peer-ahead: p; v3 after v1"),
+        ([*EQUAL, kept("x", 6)], "peer-ahead: x"),
+        ([kept("v1", 3), restored("p", 5)], "other-branch: p"),
+        ([restored("v1", 7), kept("v2", 3), kept("v3", 5)], "other-branch: v1"),
+        ([kept("v1", 9, hashes=((5, "aa"),)), replace(restored("p", 5), hashes=((5, "bb"),))], "other-branch: p"),
+        ([kept("v1", 9, hashes=((5, "aa"),)), replace(restored("p", 5), hashes=((5, "aa"),))], ""),
+        ([kept("v1", 9), replace(restored("p", 5), hashes=((5, "aa"),))], ""),
+        ([FIRST, kept("v2", None, "starting"), kept("v3", None, "starting")], "unknown-height: v2; v1 after v2 v3"),
+        ([FIRST, kept("v2", 9, "starting"), kept("v3", 9, "starting")], ""),
         ([*EMPTY[:2], kept("v3", 9)], "v2 after v3 v1"),
         ([*EMPTY[:2], restored("v3", 9)], "v2 after v3 v1"),
         ([*EQUAL, restored("p", 4), restored("q", None), empty("r")], ""),

@@ -103,3 +103,12 @@ def test_a_replaced_volume_resumes_without_consent_only_if_its_node_could_catch_
     error = world.propose(world.network).error
     assert (error is None) == (layout == "all-validators")
     assert error is None or "-n mint-bes delete pvc data-besu-node-validator-1-0\n" in error.remedy
+
+
+@pytest.mark.parametrize(("ready", "dangers"), [(1, []), (0, ["unknown-height"])])
+def test_silent_validators_count_as_survivors_only_if_their_pods_are_ready(ready, dangers):
+    world = recover("one-of-five-validators")
+    world.height = None
+    for node in world.select("east", "StatefulSet"):
+        world.put("east", {**node, "status": {"readyReplicas": ready}})
+    assert list_dangers(world) == dangers

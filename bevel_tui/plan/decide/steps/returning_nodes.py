@@ -33,7 +33,7 @@ from bevel_tui.plan.decide.steps.lost_objects import find_lost_results
 from bevel_tui.plan.observed.node_roles import find_consensus_container, find_loss_pattern, list_consensus_sets
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, select_each
 from bevel_tui.plan.observed.step_questions import LastLogLines
-from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject
@@ -104,14 +104,11 @@ def _plan_waits(proposal: Proposal, verdict: StartVerdict, stage: StartStage) ->
     """Return the wait of each step that starts some of a stage's voters, by step ID."""
     starting = [copy for copy in stage.awaited if copy.state == "starting"]
     starting_ids = {copy: _find_starting_step(proposal, verdict, copy).id for copy in starting}
-    needs = map_needs(proposal.plan.steps)
     waits = {}
     for voter in stage.voters:
         step = _find_starting_step(proposal, verdict, voter)
-        dependent = [copy for copy in starting if step.id in add_needed_ids(needs, [copy.node.id])]
-        first_orderer = next(one for one in verdict.voters if one.node.organization == voter.node.organization)
-        if verdict.is_raft and dependent and voter == first_orderer and not proposal.running.revisions(step):
-            continue  # the awaited orderers need the scripts that this release installs
+        if stage.list_blocked(voter):  # the verdict has a danger for this
+            continue
         joins_first = tuple(copy.node.release for copy in starting if starting_ids[copy] == step.id)
         waits[step.id] = LedgerWait(verdict, stage.awaited, joins_first)
     return waits
