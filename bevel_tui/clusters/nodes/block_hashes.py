@@ -6,21 +6,20 @@ Each node is therefore asked for one block per distinct height, which usually me
 
 from __future__ import annotations
 
-import asyncio
 import base64
-from collections.abc import AsyncIterator, Container, Mapping, Sequence
-from contextlib import asynccontextmanager, suppress
+from collections.abc import Container, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.forwarded_target import forward_target
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.module_protocols import HashReader
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.ledger_facts import HASH_DIGITS
-from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import KubeObject
@@ -125,10 +124,8 @@ class HashQuerier:
         data = KubeObject(await self.clients[state.cluster].get(ref)).data
         return {key: base64.b64decode(value) for key, value in data.items()}
 
-    @asynccontextmanager
-    async def _forward_port(self, state: NodeState | NodePod) -> AsyncIterator[Target]:
-        node = state.node
-        seconds = self.network.probe.timeout
-        forwarding = self.clients[state.cluster].forward_port(node.namespace, state.pod, self.reader.PORTS[node.role])
-        async with asyncio.timeout(seconds), forwarding as port:
-            yield Target(f"{node.release}.{node.namespace}", port, "127.0.0.1", Dialer(), seconds)
+    def _forward_port(self, state: NodeState | NodePod) -> AbstractAsyncContextManager[Target]:
+        port = self.reader.PORTS[state.node.role]
+        return forward_target(
+            self.clients[state.cluster], state.node.namespace, state.pod, port, self.network.probe.timeout
+        )

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -11,6 +10,7 @@ from bevel_tui.clusters.cluster_ledger import ClusterLedger
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.block_hashes import HashQuerier, NodePod
+from bevel_tui.clusters.nodes.forwarded_target import forward_target
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.observed.node_roles import list_consensus_sets, list_ledger_sets
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
@@ -18,8 +18,7 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.common.checks import LedgerRecovery
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
@@ -56,9 +55,8 @@ async def _read_forwarded(
     access: ConnectedCluster, question: NewestBlocks, recovery: LedgerRecovery, step: ReleaseStep, endpoint: Endpoint
 ) -> Sequence[LedgerMetrics]:
     seconds = question.network.probe.timeout
-    forwarding = access.client.forward_port(str(step.namespace), f"{list_ledger_sets(step)[0].name}-0", recovery.port)
-    async with asyncio.timeout(2 * seconds), forwarding as port:
-        target = Target("localhost", port, "127.0.0.1", Dialer(), seconds)
+    pod = f"{list_ledger_sets(step)[0].name}-0"
+    async with forward_target(access.client, str(step.namespace), pod, recovery.port, seconds) as target:
         return await recovery.read_blocks(NodeAccess(replace(endpoint, protocol="http"), target))
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
@@ -41,10 +40,9 @@ async def read_hashes(
 
 async def _read_blocks(target: Target, tags: Sequence[str]) -> list[JsonView]:
     calls = [{"jsonrpc": "2.0", "id": tag, "method": "eth_getBlockByNumber", "params": [tag, False]} for tag in tags]
-    local = replace(target, host="localhost")  # the only hostname that every node accepts
     headers = {"Content-Type": "application/json"}
     body = json.dumps(calls).encode()
-    response = await http(local, None, False, {}, method="POST", headers=headers, body=body, limit=16 << 20)
+    response = await http(target, None, False, {}, method="POST", headers=headers, body=body, limit=16 << 20)
     replies = json.loads(response.body)
     if not isinstance(replies, list):
         raise ValueError("the node rejected the batch")

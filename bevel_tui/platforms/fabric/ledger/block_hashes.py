@@ -10,6 +10,7 @@ from __future__ import annotations
 import secrets
 import time
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.fabric.gateway_messages import Signer
@@ -48,7 +49,8 @@ async def read_hashes(
     msp = find_msp_id(list_custom_msp_ids(network), node.organization)
     signer = Signer(msp, secret["signcerts"], secret["keystore"])
     requests = [_make_request(channel, number, signer) for channel, number in blocks]
-    async with connect_grpc(target, secret["tlscacerts"].decode()) as connection:
+    named = replace(target, host=f"{node.release}.{node.namespace}")  # a name in the node's certificate
+    async with connect_grpc(named, secret["tlscacerts"].decode()) as connection:
         responses = await connection.call_all(DELIVER[node.role], requests, target.timeout)
     hashes = {}
     for (channel, number), response in zip(blocks, responses, strict=True):
