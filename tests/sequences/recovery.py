@@ -20,6 +20,8 @@ _COMMAND = re.compile(r"\b(?:bevel-tui|kubectl|helm) .*")
 _END = re.compile(r"(?:\)|[.,;:](?= |$)|,? (?:then|and|if|or|which|deletes|shows|brings)\b| \().*$")
 #: options that a refusal asks for in addition to those of the one before: for a lost cluster, and for a foreign release
 _ONE_MORE = re.compile(r"--forget-cluster |--allow-destructive [\w-]+/[\w-]+/[\w-]+$")
+#: the commands with which a refusal has a node stopped and saved, so that its blocks can be read and copied
+_SAVES_NODE = re.compile(r"kubectl .* --replicas=0$|bevel-tui backup .* --to PUBLIC-KEY$", re.MULTILINE)
 _ROLLS_BACK = re.compile(r" rollback | delete pod ")
 _READS = re.compile(
     r"kubectl .*\b(get|describe|logs|events)\b|bevel-tui (diagnose|check|plan|status|logs|dns|doctor|report)"
@@ -52,6 +54,12 @@ async def recover(operator: Operator, judge: Judge) -> bool:
         if "bevel-tui restore" in advice and operator.backups and not restored:
             await operator.restore()
             restored = True
+            continue
+        if saves := [command for command in _SAVES_NODE.findall(result.output) if command not in read]:
+            read.update(saves)
+            for command in saves:
+                await operator.confirm(command.replace("PUBLIC-KEY", operator.public_key))
+                await operator.wait(30)  # otherwise the witness would blame the next command for the stop
             continue
         is_impossible = "Restore the previous values" in advice or "export the preset again" in advice
         if is_impossible and (former := operator.deployed or operator.begun) not in (None, operator.preset):
