@@ -116,8 +116,6 @@ async def _repair_adopted_releases(operator: Operator, judge: Judge) -> None:
 def _accept_loss(advice: str, *, has_backup: bool) -> tuple[str, ...]:
     """The options with which a deployment goes on without what is lost. Raises ViolationError if a backup was not tried."""
     options = tuple(dict.fromkeys(re.findall(r"--allow-destructive [\w./-]*\w", advice)))
-    if not options and "section Lost volumes" in advice:  # the last resort of that section
-        options = (_NEW_LEDGER,)
     if options and has_backup:
         raise ViolationError("no advice leads to a loss", ", ".join(options))
     if len(options) > 1:  # a new ledger is the last way
