@@ -1,5 +1,5 @@
-"""Records what faults look like: `python -m tests.diagnosis.record` plays every fault of the sandbox and writes, beside
-the fixtures that were built by hand, its namespace or cluster as diagnosis saw it, struck and mended.
+"""Record sandbox faults as fixtures: `python -m tests.diagnosis.record NAME...` injects the named faults, and writes what
+the diagnosis saw during each fault and after its repair. Other fixtures are left alone.
 
 A recording is cut to where its fault was played, and made comparable: uids are numbered, times are moved so that it was
 taken at `TAKEN`, versions of objects are left out. Nothing else is touched. What does not yield its code is not written.
@@ -132,6 +132,7 @@ def write(snapshot: Snapshot, code: str, name: str, source: str, *, struck: bool
     fixture = {"source": source, **({"consequences": codes[1:]} if codes[1:] else {}), "snapshot": tree}
     path = FIXTURES / code.lower() / f"{'must' if struck else 'near'}-{name}.yaml"
     text = yaml.safe_dump(fixture, sort_keys=False, width=120, default_flow_style=None, allow_unicode=True)
+    path.parent.mkdir(exist_ok=True)
     path.write_text(f"# {head}: {code}\n{text}", encoding="utf-8")
     return None
 
@@ -144,31 +145,39 @@ def words(code: str) -> str:
     return "; ".join(dict.fromkeys(one for one in said if not one.startswith("recorded")))
 
 
-def main() -> None:
-    """Play all faults of the sandbox and write what they look like."""
+def main(names: list[str]) -> None:
+    """Record the named faults. Exit with an error if one is unknown, or does not yield its code."""
     from bevel_tui.sandbox.workloads.fault import Fault
     from tests.sandbox import fault_playback
     from tests.virtual import play
 
+    placed = [fault for fault in fault_playback.PLACED if fault.name in names]
+    cluster_wide = [fault for fault in fault_playback.CLUSTERS if fault.name in names]
+    if not names or len(placed) + len(cluster_wide) < len(set(names)):
+        known = sorted(fault.name for fault in (*fault_playback.PLACED, *fault_playback.CLUSTERS))
+        sys.exit(f"Name the faults to record: {', '.join(known)}")
     refused: list[str | None] = []
 
     def keep(snapshot: Snapshot, faults: list[Fault], struck: bool) -> None:
         for fault in faults:
             clusters = {c.cluster for c in snapshot.clusters}
             place = (fault.name, None) if fault.name in clusters else ("east", fault.name)
-            source = f"recorded from the sandbox's fault {fault.name} by tests/diagnosis/record.py; its words: {words(fault.code)}"
-            if not struck and not fault.script:
+            source = f"recorded from the sandbox's fault {fault.name} by tests/diagnosis/record.py"
+            if words(fault.code):
+                source += f"; its words: {words(fault.code)}"
+            if not struck and not fault.script and any((FIXTURES / fault.code.lower()).glob("near*")):
                 continue  # its world outside is well again: nothing but a healthy namespace, as the others'
             said = write(cut(snapshot, *place), fault.code, f"sandbox-{fault.name}", source, struck=struck)
             refused.append(said)
 
     logging.disable()  # servers that are struck complain of it
     with tempfile.TemporaryDirectory() as folder:
-        for number, group in enumerate(fault_playback.GROUPS):
-            play(fault_playback.play_objects(Path(folder) / str(number), group, keep))
-        play(fault_playback.play_clusters(Path(folder) / "clusters", keep))
-    print("\n".join(sorted(said for said in refused if said)), file=sys.stderr)
+        if placed:
+            play(fault_playback.play_objects(Path(folder) / "objects", placed, keep))
+        if cluster_wide:
+            play(fault_playback.play_clusters(Path(folder) / "clusters", cluster_wide, keep))
+    sys.exit("\n".join(sorted(said for said in refused if said)) or None)
 
 
 if __name__ == "__main__":
-    main()
+    main(sys.argv[1:])

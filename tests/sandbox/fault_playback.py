@@ -21,7 +21,6 @@ from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.faults.catalogue import FAULTS
-from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.fault import Fault
@@ -48,15 +47,15 @@ LATER = {
     "external-dns-missing",
     "partition",
     "one-way",
-    *(fault.name for fault in FAULTS if fault.script == "hop"),
+    *(fault.name for fault in FAULTS if fault.scope == "hop"),
     "hung",
     "hung-couchdb",
     "late-rounds",
     "starved",
     "machine-lost",
 }
-PLACED = [f for f in FAULTS if f.name not in LATER and f.script not in SCRIPTS]
-CLUSTERS = [f for f in FAULTS if f.script in SCRIPTS]
+PLACED = [f for f in FAULTS if f.name not in LATER and f.scope != "cluster"]
+CLUSTERS = [f for f in FAULTS if f.scope == "cluster"]
 #: a sandbox each: those that last are waited for together, and the fewer namespaces, the quicker each look
 _QUICK = [f for f in PLACED if f.code not in LASTING]
 GROUPS = [[f for f in PLACED if f.code in LASTING], *(_QUICK[n::3] for n in range(3))]
@@ -358,33 +357,36 @@ async def play_objects(tmp_path: Path, placed: list[Fault], keep: Keep = lambda 
             keep(watched.snapshot, placed, False)
 
 
-async def play_clusters(tmp_path: Path, keep: Keep = lambda *_: None) -> None:
+async def play_clusters(tmp_path: Path, faults: list[Fault], keep: Keep = lambda *_: None) -> None:
     """Play faults of whole clusters, a cluster each."""
-    names = [fault.name for fault in CLUSTERS]
+    names = [fault.name for fault in faults]
     async with sandbox(tmp_path, "well", *names) as (running, clients):
         world = cast("SandboxRuntime", running.runtime).world
         kubeconfig = str(running.kubeconfig)
         servers = cast("Any", running.clusters)
-        healers = {name: await activate_fault(world, servers, f"{name}:{name}") for name in sorted(AT_FIRST)}
+        healers = {
+            name: await activate_fault(world, servers, f"{name}:{name}")
+            for name in sorted(AT_FIRST.intersection(names))
+        }
         async with api.watch(contexts=["well", *names], kubeconfig=kubeconfig) as watching:
             before = await follow(watching, lambda *_: True)
-            assert {f.cluster for f in before.findings} == AT_FIRST
+            assert {f.cluster for f in before.findings} == healers.keys()
             for name in names:
                 if name not in AT_FIRST:
                     healers[name] = await activate_fault(world, servers, f"{name}:{name}")
-            for name in WITH_WORK:
+            for name in WITH_WORK.intersection(names):
                 await clients[name].create(space("work"))
                 for obj in objects("work"):
                     await clients[name].create(obj)
-            watched = Watched(CLUSTERS, dict.fromkeys(names, time.time()))
+            watched = Watched(faults, dict.fromkeys(names, time.time()))
             diagnosis = await follow(watching, watched.see)
             assert set(names) - watched.told.keys() == set()
             assert watched.late() == {}
-            for fault in CLUSTERS:
+            for fault in faults:
                 assert roots(diagnosis, fault) == {fault.code}, (fault.name, by_place(diagnosis, fault.name))
             assert by_place(diagnosis, "well") == []
-            keep(watched.snapshot, CLUSTERS, True)
+            keep(watched.snapshot, faults, True)
             await mend(healers, clients)
             healed = await follow(watching, watched.mended, MENDED, interval=5.0)
             assert [(f.code, f.cluster, f.cause) for f in healed.findings] == []
-            keep(watched.snapshot, CLUSTERS, False)
+            keep(watched.snapshot, faults, False)

@@ -15,12 +15,10 @@ from bevel_tui import api
 from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.sandbox.faults.catalogue import FAULTS
-from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
-from bevel_tui.sandbox.faults.machine_faults import MACHINE_SCRIPTS
-from bevel_tui.sandbox.faults.namespace_faults import SPACES
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.marks import repeated
 from tests.sandbox.fault_playback import (
+    CLUSTERS,
     GROUPS,
     PLACED,
     play_clusters,
@@ -39,14 +37,7 @@ def test_each_fault_has_a_code_in_the_catalogue() -> None:
     assert {fault.code for fault in FAULTS} <= set(BY_CODE)
     assert len({fault.name for fault in FAULTS}) == len(FAULTS)
     assert sorted(f.name for group in GROUPS for f in group) == sorted(f.name for f in PLACED)
-    assert {fault.script for fault in FAULTS if fault.script} == {
-        "hop",
-        *SPACES,
-        *SCRIPTS,
-        *MACHINE_SCRIPTS,
-        "partition",
-        "one_way",
-    }
+    assert all(fault.effect or fault.script or fault.scope in {"hop", "link"} for fault in FAULTS)
 
 
 @pytest.mark.repeated
@@ -57,7 +48,7 @@ def test_faults_of_objects(tmp_path: Path, group: int) -> None:
 
 @pytest.mark.repeated
 def test_faults_of_whole_clusters(tmp_path: Path) -> None:
-    play(play_clusters(tmp_path))
+    play(play_clusters(tmp_path, CLUSTERS))
 
 
 def has_ready_services(cluster: ClusterSnapshot) -> bool:

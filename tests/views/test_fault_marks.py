@@ -13,7 +13,6 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot_file import from_tree, load
 from bevel_tui.sandbox.faults.catalogue import FAULTS
-from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
 from bevel_tui.views.deployment.run_drawing import describe_reachability, describe_run
 from bevel_tui.views.drawing import AFFECTED, draw
 from bevel_tui.views.state import RunView
@@ -58,14 +57,14 @@ def read_healthy():
 def strike_west(fault):
     """The healthy network, where the recording of a fault replaces the node in west."""
     text = json.dumps(yaml.load(RECORDINGS[fault.name].read_text(), yaml.CSafeLoader)["snapshot"])
-    text = re.sub(rf'"{fault.name}(?=["/])', f'"{NAMESPACE}', text) if fault.script not in SCRIPTS else text
+    text = re.sub(rf'"{fault.name}(?=["/])', f'"{NAMESPACE}', text) if fault.scope != "cluster" else text
     text = re.sub(r'(?<=")node(?=")|\bnode(?=-0\b)', WORKLOAD, text)
     (struck,) = from_tree(json.loads(text)).clusters
     east, west = read_healthy().clusters
     objects = dict(west.objects)
     for kind, recorded in struck.objects.items():
         names = {(one["metadata"].get("namespace"), one["metadata"]["name"]) for one in recorded}
-        if kind == "Pod" and fault.script not in SCRIPTS:
+        if kind == "Pod" and fault.scope != "cluster":
             names.add((NAMESPACE, f"{WORKLOAD}-0"))
         others = [one for one in objects.get(kind, ()) if (one["metadata"].get("namespace"), one["metadata"]["name"]) not in names]  # fmt: skip
         objects[kind] = (*others, *recorded)
@@ -86,7 +85,7 @@ LATENT = {"cordoned", "no-storage-class", "service-selector"}
     "fault", [one for one in FAULTS if one.name in RECORDINGS.keys() - LATENT], ids=lambda one: one.name
 )
 def test_faults_of_the_sandbox_are_marked_where_they_strike(fault):
-    place = "west" if fault.script in SCRIPTS else OTHER_PLACES.get(fault.name, "carrier/member#1")
+    place = "west" if fault.scope == "cluster" else OTHER_PLACES.get(fault.name, "carrier/member#1")
     assert list_marks(draw_snapshot(strike_west(fault))) == [place]
 
 

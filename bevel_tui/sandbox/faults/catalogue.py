@@ -1,4 +1,4 @@
-"""The catalogue of faults and their expected diagnoses, combining `faults.toml` with the ledger-specific faults."""
+"""The catalogue of faults and their expected diagnoses, from `faults.toml`, the scripts and the ledgers."""
 
 from __future__ import annotations
 
@@ -6,9 +6,10 @@ import tomllib
 from collections.abc import Iterator
 from pathlib import Path
 
+from bevel_tui.sandbox.faults import cluster_faults, machine_faults, namespace_faults  # noqa: F401 (they declare faults)
 from bevel_tui.sandbox.simulated_platforms import load_faults
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
-from bevel_tui.sandbox.workloads.fault import Fault
+from bevel_tui.sandbox.workloads.fault import SCRIPTED_FAULTS, Fault
 
 
 def _read_faults() -> Iterator[Fault]:
@@ -16,10 +17,10 @@ def _read_faults() -> Iterator[Fault]:
     for name, entry in tomllib.loads(text).items():
         code = entry.pop("code")
         description = entry.pop("what")
-        script = entry.pop("script", "")
+        scope = entry.pop("scope", "pod")
         lines = tuple(entry.pop("lines", ()))
-        yield Fault(name, code, description, FaultEffect(**entry, lines=lines) if entry else None, script)
+        yield Fault(name, code, description, FaultEffect(**entry, lines=lines) if entry else None, scope)
 
 
-FAULTS: tuple[Fault, ...] = (*_read_faults(), *load_faults())
+FAULTS: tuple[Fault, ...] = (*_read_faults(), *sorted(SCRIPTED_FAULTS), *load_faults())
 BY_NAME: dict[str, Fault] = {fault.name: fault for fault in FAULTS}

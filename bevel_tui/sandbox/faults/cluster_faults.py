@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Sequence
 from email.utils import formatdate
 from functools import partial
 
@@ -18,22 +18,26 @@ from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.apiserver.state import Fault
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.faults.namespace_faults import Heal, build_idle_spec, make_undo
+from bevel_tui.sandbox.workloads.fault import declare_fault
 from bevel_tui.sandbox.workloads.shared_state import Site
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 
+@declare_fault("cluster", "node-down", "NODE-NOTREADY", "a node does not report its status")
 async def node_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Set the condition that the node lifecycle controller puts on a node when its kubelet stops reporting."""
     message = "Kubelet stopped posting node status."
     return await _set_node_condition(site, "Ready", "Unknown", "NodeStatusUnknown", message)
 
 
+@declare_fault("cluster", "node-pressure", "NODE-PRESSURE", "a node is short of memory")
 async def node_pressure(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Set the condition that the kubelet puts on a node when it is low on memory."""
     message = "kubelet has insufficient memory available"
     return await _set_node_condition(site, "MemoryPressure", "True", "KubeletHasInsufficientMemory", message)
 
 
+@declare_fault("cluster", "node-network", "NODE-NETWORK", "a node has no pod network")
 async def node_network(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Set the condition that the route controller puts on a node when it cannot create a route."""
     message = "RouteController failed to create a route"
@@ -49,6 +53,7 @@ async def _set_node_condition(site: Site, kind: str, state: str, reason: str, me
     return partial(site.cluster_writer.update_status, node, conditions=old_conditions)
 
 
+@declare_fault("cluster", "cordoned", "NODE-CORDONED", "all nodes are cordoned")
 async def cordoned(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Cordon every node, as `kubectl cordon` does."""
     nodes = site.view.all("Node")
@@ -61,6 +66,7 @@ async def _update_each(site: Site, objects: Sequence[Object], **parts: object) -
         await site.cluster_writer.update(obj, **parts)
 
 
+@declare_fault("cluster", "webhook-down", "WH-DOWN", "an admission webhook is down")
 async def webhook_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Register a webhook whose Service is missing, so that the API server rejects new pods.
 
@@ -80,6 +86,7 @@ async def webhook_down(site: Site, server: SimulatedCluster | None, target: str)
     return partial(site.client.delete, KubeObject(configuration).ref)
 
 
+@declare_fault("cluster", "no-storage-class", "PVC-NOSC", "no StorageClass is the default")
 async def no_storage_class(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Mark every default StorageClass as non-default."""
     defaults = [c for c in site.view.read_all("StorageClass") if c.annotations.get(DEFAULT_CLASS) == "true"]
@@ -87,6 +94,7 @@ async def no_storage_class(site: Site, server: SimulatedCluster | None, target: 
     return partial(_update_each, site, defaults, metadata={"annotations": {DEFAULT_CLASS: "true"}})
 
 
+@declare_fault("cluster", "cluster-dns", "CLUSTER-DNS", "the cluster's DNS server is down")
 async def cluster_dns(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Scale CoreDNS to zero."""
     labels = {"k8s-app": "kube-dns"}
@@ -96,6 +104,7 @@ async def cluster_dns(site: Site, server: SimulatedCluster | None, target: str) 
     return partial(site.cluster_writer.update, deployment, spec={"replicas": 1})
 
 
+@declare_fault("cluster", "definition-clash", "CRD-NOTREADY", "a custom resource definition is not accepted")
 async def crd_clash(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a CRD whose names are already in use [kubernetes: apiextensions-apiserver naming_controller.go]."""
     message = '"meshes" is already in use'
@@ -106,6 +115,7 @@ async def crd_clash(site: Site, server: SimulatedCluster | None, target: str) ->
     return partial(site.client.delete, ref)
 
 
+@declare_fault("cluster", "conversion-down", "CRD-CONVERSION", "a conversion webhook is down")
 async def conversion_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a CRD whose conversion webhook has no endpoints."""
     service = {"namespace": "emissary-system", "name": "emissary-apiext", "path": "/webhooks/crd-convert"}
@@ -127,6 +137,7 @@ async def _create_crd(site: Site, **fields: object) -> ObjectRef:
     return KubeObject(definition).ref
 
 
+@declare_fault("cluster", "api-down", "API-DOWN", "the API server drops users' connections")
 async def api_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Drop the user's connections without responding. The simulator is not affected."""
 
@@ -138,6 +149,7 @@ async def api_down(site: Site, server: SimulatedCluster | None, target: str) -> 
     return _intercept_requests(server, drop_connection)
 
 
+@declare_fault("cluster", "expired", "AUTH-EXPIRED", "the API server rejects the credentials")
 async def expired(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Reject the user's requests with a 401, as if the token had expired."""
 
@@ -147,6 +159,7 @@ async def expired(site: Site, server: SimulatedCluster | None, target: str) -> H
     return _intercept_requests(server, reject)
 
 
+@declare_fault("cluster", "denied", "AUTH-DENIED", "the user has no permissions in the cluster")
 async def denied(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Reject the user's requests with a 403, as if the user had no permissions."""
 
@@ -156,6 +169,7 @@ async def denied(site: Site, server: SimulatedCluster | None, target: str) -> He
     return _intercept_requests(server, reject)
 
 
+@declare_fault("cluster", "rights", "RBAC-READ", "the user is not allowed to list Services")
 async def rights(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Deny the user permission to list Services."""
 
@@ -168,6 +182,7 @@ async def rights(site: Site, server: SimulatedCluster | None, target: str) -> He
     return _intercept_requests(server, reject)
 
 
+@declare_fault("cluster", "api-slow", "API-SLOW", "the API server is slow to respond")
 async def api_slow(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Delay responses from /version by three seconds."""
 
@@ -178,6 +193,7 @@ async def api_slow(site: Site, server: SimulatedCluster | None, target: str) -> 
     return _intercept_requests(server, delay)
 
 
+@declare_fault("cluster", "clock", "API-SKEW", "the cluster's clock is ten minutes ahead")
 async def clock(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Make the cluster's clock appear ten minutes fast in the Date header of /version."""
 
@@ -201,12 +217,3 @@ def _intercept_requests(server: SimulatedCluster | None, handler: Fault) -> Heal
 
     server.faults.append(fault)
     return make_undo(server.faults.remove, fault)
-
-
-SCRIPTS: dict[str, Callable[[Site, SimulatedCluster | None, str], Awaitable[Heal]]] = {
-    function.__name__: function
-    for function in (
-        node_down, node_pressure, node_network, cordoned, webhook_down, no_storage_class, cluster_dns, crd_clash,
-        conversion_down, api_down, expired, denied, rights, api_slow, clock,
-    )
-}  # fmt: skip

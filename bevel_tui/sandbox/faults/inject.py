@@ -9,9 +9,7 @@ from functools import partial
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
-from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
-from bevel_tui.sandbox.faults.machine_faults import MACHINE_SCRIPTS
-from bevel_tui.sandbox.faults.namespace_faults import SPACES, Heal, chain_healers, make_undo
+from bevel_tui.sandbox.faults.namespace_faults import Heal, chain_healers, make_undo
 from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.faults.path_faults import break_hop
 from bevel_tui.sandbox.workloads.fault import Fault
@@ -38,24 +36,22 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
     if fault.effect is not None:
         world.active_faults.activate(text, fault.effect, target)
         heal = make_undo(world.active_faults.heal, text)
-        script = MACHINE_SCRIPTS.get(fault.script)
-        return chain_healers([heal, await script(world, servers, target)]) if script else heal
-    if fault.script in {"partition", "one_way"} and fnmatch.filter(world.sites, target):
+        return chain_healers([heal, await fault.script(world, servers, target)]) if fault.script else heal
+    if fault.scope == "link" and fnmatch.filter(world.sites, target):
         clients = {name: site.client for name, site in world.sites.items()}
-        update_firewall = partial(set_firewall, clients, target, is_one_way=fault.script == "one_way")
+        update_firewall = partial(set_firewall, clients, target, is_one_way=fault.name == "one-way")
         await update_firewall(is_cut=True)
         return partial(update_firewall, is_cut=False)
     healers = []
     cluster, slash, object_pattern = target.partition("/")
     for name, site in world.sites.items():
-        if fault.script in SPACES and not slash:
+        if fault.scope == "namespace" and not slash:
             cluster = "*"
             object_pattern = target
-        if fault.script == "hop" and fnmatch.fnmatch(name, cluster):
+        if fault.scope == "hop" and fnmatch.fnmatch(name, cluster):
             healers.append(await break_hop(site, fault.name))
-        elif fnmatch.fnmatch(name, cluster):
-            run_script = SPACES.get(fault.script) or SCRIPTS[fault.script]
-            healers.append(await run_script(site, servers.get(name), object_pattern or "*"))
+        elif fault.script and fnmatch.fnmatch(name, cluster):
+            healers.append(await fault.script(site, servers.get(name), object_pattern or "*"))
     if not healers:
         message = f"No cluster matches {cluster!r} for the {fault.name} fault."
         raise BevelError(Code.USAGE, message, remedy=f"Use one of these: {', '.join(world.sites)}.")

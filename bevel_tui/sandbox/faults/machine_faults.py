@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 
 from bevel_tui.reachability.channel_health import LATENESS
@@ -12,6 +12,7 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.faults.namespace_faults import Heal, chain_healers, make_undo
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect, target_matches
+from bevel_tui.sandbox.workloads.fault import declare_fault
 from bevel_tui.sandbox.workloads.shared_state import World
 from bevel_tui.tasks import stop_tasks
 
@@ -26,6 +27,13 @@ def _list_running_pods(world: World, target: str) -> Iterator[tuple[str, Pod]]:
         yield from ((name, pod) for pod in pods if target_matches(target, name, pod))
 
 
+@declare_fault(
+    "pod",
+    "machine-lost",
+    "NODE-NOTREADY",
+    "a pod's machine loses power, and Kubernetes has not noticed yet",
+    FaultEffect(at="answer"),
+)
 async def lose_machines(world: World, servers: Servers, target: str) -> Heal:
     """Cut the power to the machines that run the matching pods.
 
@@ -44,11 +52,21 @@ async def lose_machines(world: World, servers: Servers, target: str) -> Heal:
     return chain_healers(healers)
 
 
+@declare_fault(
+    "pod", "starved", "POD-LIMIT", "validators are at their CPU limits and miss their rounds", FaultEffect(at="vote")
+)
 async def starve_pods(world: World, servers: Servers, target: str) -> Heal:
     """Make the containers of the matching pods run at their CPU limits."""
     return _mark_pods({name: server.kubelets.starved for name, server in servers.items()}, target)
 
 
+@declare_fault(
+    "pod",
+    "disk-full",
+    "PVC-FULL",
+    "a volume is full",
+    FaultEffect(fills=True, at="run", reason="Error", lines=("write /data/chain/000012.log: No space left on device",)),
+)
 async def fill_volumes(world: World, servers: Servers, target: str) -> Heal:
     """Make the kubelets report the matching pods' volumes as full until they are expanded."""
     return _mark_pods({name: server.kubelets.full for name, server in servers.items()}, target)
@@ -63,6 +81,9 @@ def _mark_pods(predicates_by_cluster: Mapping[str, list[Callable[[Pod], bool]]],
     return chain_healers(healers)
 
 
+@declare_fault(
+    "pod", "late-rounds", "LEDGER-ROUNDS", "validators' round timeouts have increased", FaultEffect(at="vote")
+)
 async def restart_validators_late(world: World, servers: Servers, target: str) -> Heal:
     """Restart the matching validators' containers some time after the last block, as if an outage had just ended."""
 
@@ -75,8 +96,3 @@ async def restart_validators_late(world: World, servers: Servers, target: str) -
                     running.end(0)
 
     return partial(stop_tasks, asyncio.create_task(restart()))
-
-
-MACHINE_SCRIPTS: dict[str, Callable[[World, Servers, str], Awaitable[Heal]]] = {
-    function.__name__: function for function in (lose_machines, starve_pods, fill_volumes, restart_validators_late)
-}

@@ -19,6 +19,7 @@ from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.ledger_certificates import self_signed
+from bevel_tui.sandbox.workloads.fault import declare_fault
 from bevel_tui.sandbox.workloads.shared_state import Site
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 
@@ -98,11 +99,13 @@ def _create_one(site: Site, target: str, kind: str, spec: Object, metadata: Obje
 # ---------------------------------------------------------------- admission
 
 
+@declare_fault("namespace", "quota", "QUOTA", "new namespaces get a quota that allows no pods")
 async def quota(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a ResourceQuota that allows no pods."""
     return _create_one(site, target, "ResourceQuota", {"hard": {"pods": "0"}})
 
 
+@declare_fault("namespace", "limit-range", "LIMIT", "new namespaces get a LimitRange that no pod meets")
 async def limit_range(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a LimitRange with a memory minimum that no pod's requests can meet.
 
@@ -112,6 +115,7 @@ async def limit_range(site: Site, server: SimulatedCluster | None, target: str) 
     return _create_one(site, target, "LimitRange", {"limits": [{"type": "Pod", "min": {"memory": "64Gi"}}]})
 
 
+@declare_fault("namespace", "pod-security", "POD-SECURITY", "new namespaces enforce restricted Pod Security")
 async def pod_security(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Enforce the restricted Pod Security level, which Bevel's pods violate."""
     key = "pod-security.kubernetes.io/enforce"
@@ -123,6 +127,7 @@ async def pod_security(site: Site, server: SimulatedCluster | None, target: str)
     return _act_on_each(site, target, "Namespace", label)
 
 
+@declare_fault("namespace", "security-constraint", "POD-SCC", "OpenShift's constraints reject pods that run as root")
 async def security_constraint(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Enforce OpenShift's default security context constraint (SCC).
 
@@ -153,6 +158,7 @@ async def security_constraint(site: Site, server: SimulatedCluster | None, targe
     return make_undo(server.api.plugins.remove, plugin)
 
 
+@declare_fault("namespace", "webhook-denies", "WH-DENIED", "a policy webhook rejects pods")
 async def webhook_denies(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Reject pods with images from outside the company's registry, as a policy webhook would.
 
@@ -175,6 +181,7 @@ async def webhook_denies(site: Site, server: SimulatedCluster | None, target: st
     return make_undo(server.api.plugins.remove, plugin)
 
 
+@declare_fault("namespace", "create-refused", "WL-CREATE", "the API server cannot create pods")
 async def create_refused(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Reject pods as if etcd had run out of space [etcd: ErrNoSpace]."""
     return _reject_pods(server, target, 500, "InternalError", "etcdserver: mvcc: database space exceeded")
@@ -200,6 +207,7 @@ def _reject_pods(server: SimulatedCluster | None, target: str, code: int, reason
 # ---------------------------------------------------------------- leftovers and manual changes
 
 
+@declare_fault("namespace", "namespace-stuck", "NS-TERMINATING", "a finalizer blocks the deletion of a namespace")
 async def namespace_stuck(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Leave each matching namespace stuck terminating, blocked by the finalizer of a controller that no longer exists."""
     deleted_names: set[str] = set()
@@ -214,6 +222,7 @@ async def namespace_stuck(site: Site, server: SimulatedCluster | None, target: s
     return _act_on_each(site, target, "Namespace", fill)
 
 
+@declare_fault("namespace", "volume-lost", "PVC-LOST", "the volume behind a claim was deleted")
 async def claim_lost(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Delete the volume of each claim, and mark the claim as Lost, as the persistent volume controller does.
 
@@ -237,6 +246,7 @@ async def claim_lost(site: Site, server: SimulatedCluster | None, target: str) -
     return _act_on_each(site, target, "PersistentVolumeClaim", lose)
 
 
+@declare_fault("namespace", "service-selector", "SVC-SELECTOR", "a Service selects labels that no pod has")
 async def service_selector(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Change the selector of each Service so that it matches no pods."""
 
@@ -249,12 +259,14 @@ async def service_selector(site: Site, server: SimulatedCluster | None, target: 
     return _act_on_each(site, target, "Service", mistype)
 
 
+@declare_fault("namespace", "job-suspended", "JOB-SUSPENDED", "a Job is suspended")
 async def job_suspended(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a suspended Job."""
     pod = {"restartPolicy": "Never", "containers": [{"name": "main", "image": "registry.example.com/job:1"}]}
     return _create_one(site, target, "Job", {"suspend": True, "template": {"spec": pod}}, _HELM_LABELS)
 
 
+@declare_fault("namespace", "scaled-down", "WL-ZERO", "a Deployment is scaled to 0")
 async def scaled_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a Helm-managed Deployment with zero replicas."""
     spec = build_idle_spec({"app": "scaled"}, "main", "registry.example.com/node:1")
@@ -267,6 +279,7 @@ def build_idle_spec(labels: Mapping[str, str], container: str, image: str) -> Ob
     return {"replicas": 0, "selector": {"matchLabels": labels}, "template": template}
 
 
+@declare_fault("namespace", "ingress-class", "ING-CLASS", "an Ingress has a class that no controller serves")
 async def ingress_class(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create an Ingress with a class that no controller serves."""
     return _create_in_namespaces(
@@ -274,6 +287,7 @@ async def ingress_class(site: Site, server: SimulatedCluster | None, target: str
     )
 
 
+@declare_fault("namespace", "ingress-backend", "ING-BACKEND", "an Ingress points to a missing Service")
 async def ingress_backend(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create an Ingress whose Service does not exist."""
     return _create_in_namespaces(site, target, lambda namespace: [_build_ingress(namespace, "gone")])
@@ -286,6 +300,7 @@ def _build_ingress(namespace: str, service: str, **spec: object) -> MutableObjec
     return build_object("Ingress", namespace, _NAME, spec={"rules": [rule], **spec})
 
 
+@declare_fault("namespace", "certificate-expired", "TLS-EXPIRED", "a route's certificate has expired")
 async def certificate_expired(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create a route with a certificate that expired yesterday."""
 
@@ -300,11 +315,13 @@ async def certificate_expired(site: Site, server: SimulatedCluster | None, targe
     return _create_in_namespaces(site, target, build_route)
 
 
+@declare_fault("namespace", "helm-killed", "HELM-PENDING", "a Helm process was killed while it was running")
 async def helm_pending(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create the release record that a killed Helm process leaves behind, backdated by twenty minutes."""
     return _create_release_record(site, target, "pending-install", "Initial install underway", 1200.0)
 
 
+@declare_fault("namespace", "helm-failed", "HELM-FAILED", "a Helm release has failed")
 async def helm_failed(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create the release record that Helm leaves after a failed installation."""
     message = 'Release "left" failed: Service "left" is invalid: spec.ports[0].nodePort: provided port is not in the valid range'
@@ -334,12 +351,3 @@ def _build_release(namespace: str, status: str, description: str, age: float) ->
     }
     secret = build_object("Secret", namespace, "sh.helm.release.v1.left.v1", {"labels": labels})
     return {**secret, "type": "helm.sh/release.v1", "data": {"release": base64.b64encode(packed).decode()}}
-
-
-SPACES: dict[str, Callable[[Site, SimulatedCluster | None, str], Awaitable[Heal]]] = {
-    function.__name__: function
-    for function in (
-        quota, limit_range, pod_security, security_constraint, webhook_denies, create_refused, namespace_stuck, claim_lost, service_selector,
-        job_suspended, scaled_down, ingress_class, ingress_backend, certificate_expired, helm_pending, helm_failed,
-    )
-}  # fmt: skip
