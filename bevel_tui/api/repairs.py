@@ -50,4 +50,5 @@ def is_fix(action: Action, finding: Finding) -> bool:
 
 
 def _needs_deployment(finding: Finding) -> bool:
-    return (finding.command or "").startswith(("bevel-tui deploy ", "bevel-tui plan "))
+    command = finding.advice.command
+    return command is not None and command.subcommand in {"deploy", "plan"}

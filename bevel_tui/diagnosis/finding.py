@@ -1,4 +1,8 @@
-"""Create and update findings. All such changes go through this module, so that a finding's facts match its text."""
+"""Create, extend and finish findings.
+
+While a diagnosis runs, a finding has candidate remedies, of which `Finding.advice` is the best. Its public `remedy`,
+`command` and `effect` are empty until `finish_finding` renders them.
+"""
 
 from __future__ import annotations
 
@@ -7,11 +11,13 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.knowledge.advice import Advice, is_unexplained, list_names
+from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.object_fields import quote
+from bevel_tui.records.commands import CommandAccess, ShellCommand, build_rollback, kubectl
 from bevel_tui.records.findings import Facts, Finding, Severity
 from bevel_tui.records.masking.redaction import mask_text, may_contain_secret
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import Basis, Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
 
@@ -48,7 +54,7 @@ class ClusterItem(NamedTuple):
         """The item's key, in the form ``Kind/namespace/name``."""
         return f"{self.kind}/{self.namespace}/{self.name}"
 
-    def kubectl(self, verb: str, options: str = "") -> str:
+    def kubectl(self, verb: str, options: str = "") -> ShellCommand:
         """Return the kubectl command that runs `verb` on this object."""
         return kubectl(self.namespace, f"{verb} {self.kind.lower()} {self.name} {options}".rstrip())
 
@@ -56,9 +62,9 @@ class ClusterItem(NamedTuple):
         self,
         code: str,
         cause: str,
-        remedy: str,
+        remedy: str | Remedy,
         *,
-        command: str | None = None,
+        command: ShellCommand | None = None,
         evidence: Iterable[object] = (),
         blames: Iterable[str] = (),
         severity: Severity | None = None,
@@ -79,13 +85,12 @@ class ClusterItem(NamedTuple):
             name=self.name,
             cause=cause,
             evidence=tuple(dict.fromkeys(line for line in map(quote, evidence) if line)),
-            remedy=remedy,
-            command=command,
+            remedy="",
             blames=tuple(blames),
             terminal=terminal,
         )
         quotation = facts.quotation or " ".join(finding.evidence)
-        return finding.with_facts(replace(facts, advice=list_names(remedy), quotation=quotation))
+        return finding.with_facts(replace(facts, remedies=(make_remedy(remedy, command),), quotation=quotation))
 
 
 def locate(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> ClusterItem:
@@ -98,14 +103,9 @@ def locate_cluster(name: str) -> ClusterItem:
     return ClusterItem(name, "Cluster", "", name)
 
 
-def get_advice(finding: Finding) -> Advice:
-    """Return a finding's remedy, along with the names of the shared remedies that it contains."""
-    return Advice(finding.remedy, finding.facts.advice)
-
-
 def has_no_remedy(finding: Finding) -> bool:
     """Return whether a finding has no known remedy."""
-    return is_unexplained(get_advice(finding))
+    return finding.advice.includes(NO_REMEDY)
 
 
 def end_sentence(text: str) -> str:
@@ -113,10 +113,18 @@ def end_sentence(text: str) -> str:
     return text if text.endswith((".", "!", "?")) else f"{text.removesuffix(':')}."
 
 
-def replace_remedy(finding: Finding, remedy: str, command: str | None = None) -> Finding:
-    """Return a copy of the finding with a new remedy and, if given, a new command."""
-    revised = finding.model_copy(update={"remedy": str(remedy), "command": command or finding.command})
-    return revised.with_facts(replace(finding.facts, advice=list_names(remedy)))
+def propose_remedy(finding: Finding, advice: str | Remedy, basis: Basis | None = None) -> Finding:
+    """Return the finding with another candidate remedy. Omit `basis` for one that extends `finding.advice`."""
+    candidate = make_remedy(advice) if basis is None else replace(make_remedy(advice), basis=basis)
+    return finding.with_facts(replace(finding.facts, remedies=(*finding.facts.remedies, candidate)))
+
+
+def find_access(snapshot: Snapshot, cluster_name: str, kubeconfig: str | None) -> CommandAccess:
+    """Return how suggested commands reach a cluster. `kubeconfig` is the one that the user specified."""
+    cluster = snapshot.cluster(cluster_name)
+    if cluster is None:
+        return CommandAccess(cluster_name, None, kubeconfig)
+    return CommandAccess(cluster.context or cluster_name, cluster.kubeconfig, kubeconfig)
 
 
 def extend_cause(finding: Finding, sentence: str, quotation: str = "") -> Finding:
@@ -141,16 +149,25 @@ def name_node(finding: Finding, node: str) -> Finding:
     return finding.model_copy(update={"cause": f"{node}: {finding.cause}"}).with_facts(facts)
 
 
-def mask_finding(finding: Finding) -> Finding:
-    """Return the finding with any secrets masked, so that it is safe to output."""
-    facts = finding.facts
-    if not may_contain_secret(" ".join((finding.cause, finding.remedy, facts.quotation, *finding.evidence))):
-        return finding
-    evidence = tuple(map(mask_text, finding.evidence))
-    details = tuple(map(mask_text, facts.details))
-    texts = {"cause": mask_text(finding.cause), "remedy": mask_text(finding.remedy), "evidence": evidence}
-    facts = replace(facts, quotation=mask_text(facts.quotation), problem=mask_text(facts.problem), details=details)
-    return finding.model_copy(update=texts).with_facts(facts)
+def finish_finding(finding: Finding, access: CommandAccess | None = None, remedy: Remedy | None = None) -> Finding:
+    """Return the finding for output: with its best remedy, or else the given one, as text, and with secrets masked."""
+    remedy = remedy or finding.advice
+    command = remedy.command and remedy.command.bind(access)
+    facts = replace(finding.facts, remedies=(replace(remedy, command=command),))
+    text = remedy.render(access)
+    fields: dict[str, object] = {
+        "remedy": text,
+        "command": command and command.render(),
+        "effect": command and command.effect,
+    }
+    if may_contain_secret(" ".join((finding.cause, text, facts.quotation, *finding.evidence))):
+        evidence = tuple(map(mask_text, finding.evidence))
+        fields |= {"cause": mask_text(finding.cause), "remedy": mask_text(text), "evidence": evidence}
+        details = tuple(map(mask_text, facts.details))
+        facts = replace(facts, quotation=mask_text(facts.quotation), problem=mask_text(facts.problem), details=details)
+        if mask_text(remedy.text) != remedy.text:
+            facts = replace(facts, remedies=(replace(remedy, words=mask_text(text), command=command),))
+    return finding.model_copy(update=fields).with_facts(facts)
 
 
 def abbreviate(names: Sequence[str], most: int) -> str:
@@ -158,28 +175,7 @@ def abbreviate(names: Sequence[str], most: int) -> str:
     return ", ".join(names[:most]) + (" ..." if len(names) > most else "")
 
 
-def kubectl(where: str | None, words: str) -> str:
-    """Return a kubectl command with the placeholder CONTEXT, which is replaced later."""
-    return f"kubectl --context CONTEXT {f'-n {where} ' if where else ''}{words}"
-
-
-def advise_rollback(release: str, where: str, revision: int) -> tuple[str, str]:
-    """Return the remedy and the command that undo manual changes to a release's objects.
-
-    Rolling back to the current revision reapplies its objects, and only restarts pods whose template was changed. Helm
-    4 needs --force-conflicts to overwrite changes made by others. Helm 3 has no such option and always overwrites them.
-    """
-    rollback = f"helm --kube-context CONTEXT -n {where} rollback {release} {revision}"
-    return (
-        f"To undo the change, roll back release {release} to revision {revision}.",
-        f"{rollback} --force-conflicts || {rollback}",
-    )
-
-
-def bevel_tui_command(network: str, words: str = "") -> str:
-    """Return a bevel-tui command that uses the preset stored in a network's clusters.
-
-    `words` contains the subcommand and its options, and defaults to ``deploy``.
-    """
-    verb, *options = words.split() or ["deploy"]
-    return " ".join(("bevel-tui", verb, network, *options))
+def advise_rollback(release: str, namespace: str, revision: int) -> Remedy:
+    """Return the remedy that undoes manual changes to a release's objects."""
+    text = f"To undo the change, roll back release {release} to revision {revision}."
+    return Remedy(text, build_rollback(release, namespace, revision))

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods, find_pods_behind
 from bevel_tui.diagnosis.diagnose import find_problems
-from bevel_tui.diagnosis.finding import mask_finding
+from bevel_tui.diagnosis.finding import finish_finding
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_all_path_pods
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
@@ -40,7 +40,7 @@ def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
     """Return the `Suspects` of each cluster that has problems."""
     graph = DependencyGraph(snapshot)
     findings = [
-        mask_finding(one) for one in find_problems(snapshot) if one.code != "EXPOSED"
+        finish_finding(one) for one in find_problems(snapshot) if one.code != "EXPOSED"
     ]  # an exposure is not a failure
     pods = dict(pair for finding in findings for pair in find_involved_pods(graph, finding))
     pods.update(pair for finding in find_lagging_nodes(snapshot) for pair in find_pods_behind(graph, finding))

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import Literal, Protocol
 
-from pydantic import BaseModel, ConfigDict
+from pydantic import BaseModel, ConfigDict, PrivateAttr
+
+from bevel_tui.records.commands import ShellCommand, parse_command
 
 ActionKind = Literal["restart-pod", "rerun-job", "retry-release", "rollback", "put-back", "rerun-checks"]
 
@@ -55,6 +57,18 @@ class Action(BaseModel):
     #: its network
     node: str = ""
     clusters: tuple[tuple[str, str, str | None], ...] = ()
+    _shell_command: ShellCommand | None = PrivateAttr(default=None)
+
+    @property
+    def shell_command(self) -> ShellCommand | None:
+        """The value that `command` was rendered from."""
+        return self._shell_command or parse_command(self.command)
+
+    def with_command(self, command: ShellCommand | None) -> Action:
+        """Return a copy with another equivalent command."""
+        copy = self.model_copy(update={"command": command.render() if command else ""})
+        copy._shell_command = command
+        return copy
 
 
 class ActionDone(BaseModel):

@@ -8,12 +8,11 @@ from typing import Literal
 
 from pydantic import BaseModel, ConfigDict, PrivateAttr
 
-from bevel_tui.records.text.shell import in_context
+from bevel_tui.records.commands import CommandEffect, parse_command
+from bevel_tui.records.remedy import Remedy, choose_remedy
 from bevel_tui.records.trace import PathTrace
 
 Severity = Literal["error", "warning", "info"]
-#: the effects that a command can have on a cluster, from least to most severe
-Effect = Literal["reads", "restarts", "changes", "destroys"]
 #: what a known log line implies about the current state, where the diagnosis can check that against other evidence
 LogClaim = Literal["no-leader", "no-space", "unresolved-name", "wrong-certificate", "other-genesis"]
 
@@ -26,8 +25,8 @@ class Facts:
     again still equals the original.
     """
 
-    #: the names of the shared remedies that the finding's remedy includes
-    advice: frozenset[str] = frozenset()
+    #: the candidate remedies; a finished finding has only the chosen one
+    remedies: tuple[Remedy, ...] = ()
     #: the output of other software that the cause is based on
     quotation: str = ""
     #: if the cause has several parts: the first one, and the sentences that follow it
@@ -87,7 +86,7 @@ class Finding(BaseModel):
     evidence: tuple[str, ...] = ()
     remedy: str
     command: str | None = None
-    effect: Effect | None = None
+    effect: CommandEffect | None = None
     terminal: bool = False
     blames: tuple[str, ...] = ()
     caused_by: str | None = None
@@ -100,6 +99,11 @@ class Finding(BaseModel):
         # pydantic's lookup of private attributes is slow, and a diagnosis reads the facts thousands of times
         facts: Facts = (self.__pydantic_private__ or {})["_facts"]
         return facts
+
+    @property
+    def advice(self) -> Remedy:
+        """The best remedy as a value. For a finding that was read from a file, it is parsed from the text."""
+        return choose_remedy(self.facts.remedies or [Remedy(self.remedy, parse_command(self.command))])
 
     def with_facts(self, facts: Facts) -> Finding:
         """Return a copy with these facts."""
@@ -155,9 +159,3 @@ class Diagnosis(BaseModel):
 
         for root in self.roots:
             yield from walk(root, 0)
-
-
-def insert_context(finding: Finding, context: str) -> Finding:
-    """Return a copy of the finding with the kubeconfig context inserted into its commands."""
-    command = in_context(finding.command, context) if finding.command else None
-    return finding.model_copy(update={"remedy": in_context(finding.remedy, context), "command": command})

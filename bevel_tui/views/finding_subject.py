@@ -6,7 +6,6 @@ from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.own_preset import read_verb
 from bevel_tui.views.state_labels import clean
 
 TRACED_TITLE = "A hostname cannot be reached"
@@ -14,7 +13,8 @@ TRACED_TITLE = "A hostname cannot be reached"
 
 def is_lost_organization(finding: Finding) -> bool:
     """Return whether the finding means that a whole organization must be restored, although it names only one release."""
-    return finding.code == "HELM-MISSING" and read_verb(finding.command) == "restore"
+    command = finding.advice.command
+    return finding.code == "HELM-MISSING" and command is not None and command.subcommand == "restore"
 
 
 def name_subject(finding: Finding) -> str:

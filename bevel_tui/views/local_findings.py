@@ -9,14 +9,16 @@ from __future__ import annotations
 import shutil
 from dataclasses import replace
 
-from bevel_tui.diagnosis.finding import bevel_tui_command
+from bevel_tui.diagnosis.finding import finish_finding
 from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
+from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_stopped
 from bevel_tui.diagnosis.rules.outages import OUTAGE, ROUNDS
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.fault_marks import locate_faults
 from bevel_tui.views.one_network import find_network_name
-from bevel_tui.views.own_preset import use_own_preset
 from bevel_tui.views.report.recorded_logs import complete_findings
 
 #: the kinds of objects that represent a ledger node; others, such as machines and Secrets, keep their own names
@@ -31,14 +33,27 @@ def adapt_findings(diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: s
     has_helm = shutil.which("helm") is not None
     findings = []
     for finding in add_node_names(complete_findings(diagnosis, snapshot), snapshot).findings:
-        command = finding.command
-        remedy = finding.remedy
-        if command and not has_helm:
-            command, remedy = _advise_without_helm(finding, snapshot) or (command, remedy)
-        if command:
-            command = use_own_preset(command, snapshot, preset_option)
-        findings.append(finding.model_copy(update={"command": command, "remedy": remedy}))
+        remedy = None if has_helm else _advise_without_helm(finding, snapshot)
+        advice = remedy or finding.advice
+        command = use_own_preset(advice.command, snapshot, preset_option)
+        if command == finding.advice.command:
+            findings.append(finding)
+        else:
+            findings.append(finish_finding(finding, remedy=Remedy(remedy.text if remedy else finding.remedy, command)))
     return diagnosis.model_copy(update={"findings": tuple(findings)})
+
+
+def use_own_preset(command: ShellCommand | None, snapshot: Snapshot, preset_option: str) -> ShellCommand | None:
+    """Make a command use `preset_option`, such as ``--preset my.yaml``, if its network cannot be found by name.
+
+    The name is preferred, because it selects the deployed preset rather than a file with undeployed edits.
+    """
+    has_own_kubeconfigs = any(cluster.kubeconfig for cluster in snapshot.clusters)
+    for network in snapshot.networks if preset_option else ():
+        is_found = not has_own_kubeconfigs and (has_inventory(snapshot, network.name) or is_stopped(snapshot, network))
+        if command and not is_found and any(step.network == network.name for step in command.steps):
+            return replace(command, preset_option=preset_option)
+    return command
 
 
 def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
@@ -55,20 +70,21 @@ def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
     return Diagnosis(findings=tuple(named.get(finding.id, finding) for finding in diagnosis.findings))
 
 
-def _advise_without_helm(finding: Finding, snapshot: Snapshot) -> tuple[str, str] | None:
-    """Return a (command, remedy) pair that restores a network's objects as a Helm rollback would, but without Helm.
+def _advise_without_helm(finding: Finding, snapshot: Snapshot) -> Remedy | None:
+    """Return a remedy that restores a network's objects as a Helm rollback would, but without Helm.
 
     Return None if the finding does not need Helm or is not part of a network. Redeploying is not always an option,
     because it does not repair adopted releases, and it only reverts some manual changes.
     """
     cluster = snapshot.cluster(finding.cluster)
-    command = finding.command or ""
+    command = finding.advice.command
     network = find_network_name(snapshot, finding.cluster, finding.namespace)
-    if cluster is None or network is None:
+    if cluster is None or network is None or command is None or all(step.program != "helm" for step in command.steps):
         return None
-    if finding.code == "CHANGED" and not finding.facts.is_image_changed and "helm --kube-context" in command:
-        return bevel_tui_command(network, "dashboard"), "Select this finding in the dashboard, and undo the change."
+    if finding.code == "CHANGED" and not finding.facts.is_image_changed:
+        dashboard = bevel_tui_command(network, "dashboard").bind(command.access)
+        return Remedy("Select this finding in the dashboard, and undo the change.", dashboard)
     is_adopted = any(release.namespace == finding.namespace and release.network is None for release in cluster.releases)
-    if is_adopted or list_deploy_refusals(snapshot, network) or not command.startswith("helm "):
+    if is_adopted or list_deploy_refusals(snapshot, network) or command.program != "helm" or command.then:
         return None
-    return bevel_tui_command(network), "Deploy again to restore the release's objects."
+    return Remedy("Deploy again to restore the release's objects.", bevel_tui_command(network).bind(command.access))

@@ -6,7 +6,6 @@ Screens, terminal output and reports all build on `list_paragraphs`, so a proble
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable
 from dataclasses import replace
 from itertools import accumulate
@@ -99,8 +98,10 @@ def _describe_location(finding: Finding) -> str:
 
 def from_check(check: CheckResult) -> Problem:
     """Convert a failed check, or a check with a warning, to a problem."""
+    from bevel_tui.records.commands import parse_command
     from bevel_tui.views.checks import about
 
+    command = parse_command(check.command)
     traced_cause = check.trace.cause if check.trace else ""
     is_named = about(check) == check.summary and not traced_cause
     return Problem(
@@ -112,7 +113,7 @@ def from_check(check: CheckResult) -> Problem:
         evidence=(check.summary, *check.evidence) if traced_cause else check.evidence,
         trace=check.trace,
         command=check.command or "",
-        effect="reads" if re.search(r"^kubectl .*\b(get|describe|logs) ", check.command or "") else "",
+        effect="reads" if command and (command.program, command.effect) == ("kubectl", "reads") else "",
     )
 
 

@@ -9,6 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from bevel_tui.records.text.shell import SHELL_WORD
+
 #: tell a command from a sentence whose subject is bevel-tui
 _SUBCOMMANDS = (
     "adopt|apply|backup|bundle|certificates|check|cleanup|close|completion|connect|contract|dashboard|demo|"
@@ -33,8 +35,6 @@ _START = re.compile(
     )""",
     re.VERBOSE,
 )
-#: a shell word, which may contain quoted spaces
-SHELL_WORD = re.compile(r"""(?:[^\s'"]|'[^']*'|"(?:\\.|[^"\\])*"|['"])+""")
 #: a word of prose, code in backticks, or the rest of the line after a shell prompt
 _PROSE_WORD = re.compile(r"( *)(\$ .*|(?:`[^`]*`|[^ ])+)")
 

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.diagnosis.finding import ClusterItem
+from bevel_tui.diagnosis.finding import ClusterItem, finish_finding
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
 from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
 from tests.diagnosis.reported import NOW, meta, pod
 
@@ -22,7 +23,7 @@ def endpoints(*, ready: bool) -> dict[str, Any]:
 
 
 def derive(
-    cause: str, code: str = "POD-CRASH", kind: str = "Pod", name: str = "node-0", remedy: str = NO_REMEDY,
+    cause: str, code: str = "POD-CRASH", kind: str = "Pod", name: str = "node-0", remedy: str | Remedy = NO_REMEDY,
     network: str | None = None, **objects: Any,
 ) -> Finding:  # fmt: skip
     """The finding that quotes this message, as the snapshot with these objects changes it."""
@@ -30,4 +31,4 @@ def derive(
     releases = (ReleaseState("org", "node", 1, "deployed", network=network),) if network else ()
     cluster = ClusterSnapshot("east", NOW, held, {}, "east", releases=releases)
     finding = ClusterItem(cluster.cluster, kind, "org", name).report(code, cause, remedy, facts=Facts(quotation=cause))
-    return next(iter(derive_remedies(cluster, [finding])))
+    return finish_finding(next(derive_remedies(cluster, [finding])))

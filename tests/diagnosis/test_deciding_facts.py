@@ -3,7 +3,7 @@
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY, has_advice
+from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY
 from bevel_tui.diagnosis.logs.log_lines import select_problem_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
@@ -44,14 +44,14 @@ def test_complete_paraphrase_has_no_quotation():
     ("reason", "remedy"),
     [
         ('received invalid webhook response: expected response.uid="7d", got ""', "rejects the response"),
-        ("the server responded with the status code 413", NO_REMEDY),
+        ("the server responded with the status code 413", NO_REMEDY.text),
         ("x509: certificate is valid for localhost, not hook.policy.svc", "SERVICE.NAMESPACE.svc"),
     ],
 )
 def test_webhook_that_answers_is_not_reported_as_down(reason, remedy):
     call = explain_failed_call(CALL + reason, "hook.example.test")
     assert reason in call.cause and "not responding" not in call.cause
-    assert remedy in call.remedy
+    assert remedy in call.remedy.text
 
 
 async def test_error_of_a_driver_outranks_a_later_timeout():
@@ -107,11 +107,11 @@ async def test_unready_certificate_explains_a_failed_handshake():
     "instruction", ["Pass --chain-id to select one", "Call client.open() before the first request"]
 )
 def test_instruction_of_a_program_is_passed_on(instruction):
-    assert find_remedy(f"Stopped in state 3.{instruction}") == f"{INSTRUCTION} {instruction}."
+    assert find_remedy(f"Stopped in state 3.{instruction}").text == f"{INSTRUCTION} {instruction}."
 
 
 @pytest.mark.parametrize(
     "message", ["Stopped. Call generate_keys() to create the keys", "Stopped. Call stack follows below"]
 )
 def test_new_keys_and_mere_reports_are_no_instructions(message):
-    assert not has_advice(find_remedy(message), INSTRUCTION)
+    assert not find_remedy(message).includes(INSTRUCTION)

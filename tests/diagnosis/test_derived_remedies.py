@@ -100,11 +100,11 @@ def test_settings_of_a_network_follow_from_its_preset() -> None:
     assert derive("x", code="DATA-OWNER", remedy=general, network="net").remedy.startswith(
         f"{general} These settings come from `pods`"
     )
-    assert derive("x", code="DATA-OWNER", remedy=general).remedy == general
+    assert derive("x", code="DATA-OWNER", remedy=general).remedy == general.text
 
 
 def test_exact_remedies_are_never_replaced() -> None:
     message = 'failed calling webhook "a": service "kyverno-svc" not found'
     assert derive(message, code="WL-CREATE", remedy="Delete its configuration.").remedy == "Delete its configuration."
     lost = 'secrets "node-key" not found: service "x" not found'
-    assert derive(lost, remedy=KEEP_IDENTITY).remedy == KEEP_IDENTITY
+    assert derive(lost, remedy=KEEP_IDENTITY).remedy == KEEP_IDENTITY.text

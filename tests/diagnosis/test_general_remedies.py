@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, has_advice
+from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION
 from bevel_tui.diagnosis.logs.log_lines import select_error_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.main_error import find_main_error
@@ -36,7 +36,7 @@ from bevel_tui.diagnosis.messages.main_error import find_main_error
     ],
 )  # fmt: skip
 def test_advice_follows_the_words_or_the_kind_of_error(message: str, said: str) -> None:
-    assert said in find_remedy(message) if said else find_remedy(message) == ""
+    assert said in find_remedy(message).text if said else find_remedy(message).text == ""
 
 
 @pytest.mark.parametrize(
@@ -49,7 +49,7 @@ def test_advice_follows_the_words_or_the_kind_of_error(message: str, said: str) 
     ],
 )
 def test_advice_never_repeats_what_could_lose_data(message: str) -> None:
-    assert not has_advice(find_remedy(message), INSTRUCTION)
+    assert not find_remedy(message).includes(INSTRUCTION)
 
 
 @pytest.mark.parametrize(
@@ -79,7 +79,7 @@ def test_advice_never_repeats_what_could_lose_data(message: str) -> None:
     ],
 )
 def test_similar_words_with_another_meaning_get_no_such_advice(message: str, wrong: str) -> None:
-    assert wrong not in find_remedy(message)
+    assert wrong not in find_remedy(message).text
 
 
 def test_the_gravest_line_that_names_a_thing_is_quoted() -> None:
@@ -102,7 +102,7 @@ def test_the_gravest_line_that_names_a_thing_is_quoted() -> None:
     ],
 )
 def test_lost_keys_are_restored_and_never_replaced(message: str) -> None:
-    found = find_remedy(message)
+    found = find_remedy(message).text
     assert "backup" in found
     assert not re.search(r"creat|generat|regist|new", found, re.IGNORECASE)
 

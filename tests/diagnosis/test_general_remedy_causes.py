@@ -144,7 +144,7 @@ from tests.diagnosis.reported.fault import GITHUB
     ],
 )
 def test_the_words_that_prove_a_cause_select_its_remedy(report: str, message: str, expected: str) -> None:
-    assert expected in find_remedy(message), GITHUB + report
+    assert expected in find_remedy(message).text, GITHUB + report
 
 
 @pytest.mark.parametrize(
@@ -224,7 +224,7 @@ def test_the_words_that_prove_a_cause_select_its_remedy(report: str, message: st
     ],
 )
 def test_an_ambiguous_message_gets_a_check_for_its_cause(report: str, message: str, expected: str) -> None:
-    assert expected in find_remedy(message), GITHUB + report
+    assert expected in find_remedy(message).text, GITHUB + report
 
 
 @pytest.mark.parametrize(
@@ -260,4 +260,4 @@ def test_an_ambiguous_message_gets_a_check_for_its_cause(report: str, message: s
     ],
 )
 def test_words_with_another_meaning_select_no_such_remedy(report: str, message: str, wrong: str) -> None:
-    assert wrong not in find_remedy(message), GITHUB + report
+    assert wrong not in find_remedy(message).text, GITHUB + report

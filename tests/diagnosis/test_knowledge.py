@@ -7,13 +7,14 @@ import re
 import pytest
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN, compose_advice, has_advice, list_placeholders
+from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN, compose_advice
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.knowledge.files import FOLDER, read_file
 from bevel_tui.diagnosis.messages.general_remedies import find_error_kinds, without_envelopes
 from bevel_tui.diagnosis.messages.kubernetes_messages import find_meaning
 from bevel_tui.diagnosis.messages.match_error_phrases import find_statements
 from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
+from bevel_tui.records.remedy import list_placeholders, make_remedy
 
 TABLES = sorted(
     {str(path.relative_to(FOLDER).with_suffix("")) for path in FOLDER.rglob("*.toml")} - {"codes", "shared"}
@@ -55,19 +56,19 @@ def test_entries_have_own_ids_sources_and_known_codes(table: str) -> None:
 
 def test_remedies_only_use_groups_of_their_pattern() -> None:
     for entry in load_table("errors"):
-        assert set(list_placeholders(entry.remedy)) <= set(entry.patterns[0].groupindex), entry.id
+        assert set(list_placeholders(entry.remedy.text)) <= set(entry.patterns[0].groupindex), entry.id
 
 
 def test_no_remedy_replaces_keys_or_identities() -> None:
     again = r"\b(?:create|generate|make|register)\b[^.:;]*\b(?:keys?|identit\w+|certificates?)\b(?! (?:that|which|it) )"
     assert [
-        entry.id for entry in (*ENTRIES, *list_log_entries()) if re.search(again, entry.remedy, re.IGNORECASE)
+        entry.id for entry in (*ENTRIES, *list_log_entries()) if re.search(again, entry.remedy.text, re.IGNORECASE)
     ] == []
 
 
 def test_release_remedies_leave_the_retry_to_the_installer() -> None:
     assert [
-        entry.id for entry in load_table("events/release") if re.search(r"deploy\b", entry.remedy, re.IGNORECASE)
+        entry.id for entry in load_table("events/release") if re.search(r"deploy\b", entry.remedy.text, re.IGNORECASE)
     ] == []
 
 
@@ -79,6 +80,6 @@ def test_entries_refer_to_shared_remedies_instead_of_copying_them() -> None:
 
 
 def test_advice_keeps_its_names_when_it_is_extended() -> None:
-    assert has_advice("First: " + UNKNOWN + " Then deploy again.", NO_REMEDY)
-    assert has_advice(compose_advice("<<no-remedy>> Ask {who}.").fill(who="the owner"), NO_REMEDY)
-    assert not has_advice(f"The message is: {NO_REMEDY}", NO_REMEDY)
+    assert make_remedy("First: " + UNKNOWN + " Then deploy again.").includes(NO_REMEDY)
+    assert make_remedy(compose_advice("<<no-remedy>> Ask {who}.").fill(who="the owner")).includes(NO_REMEDY)
+    assert not make_remedy(f"The message is: {NO_REMEDY}").includes(NO_REMEDY)

@@ -157,7 +157,7 @@ _STATEFUL_SET = (
             "kubernetes/utils/issues/174",
             "mount",
             "failed to get disk format of disk /dev/disk/by-id/virtio-c14a81a4: blkid returns invalid output",
-            NO_REMEDY,
+            NO_REMEDY.text,
         ),
         (
             "huaweicloud/huaweicloud-csi-driver/issues/78",
@@ -239,7 +239,7 @@ _STATEFUL_SET = (
 )
 def test_the_remedy_covers_the_causes_of_a_message(report: str, subject: Subject, message: str, expected: str) -> None:
     explanation = explain(subject, message, Pod(builders.pod()), remedy=NO_REMEDY)
-    assert expected in explanation.remedy, fault.GITHUB + report
+    assert expected in explanation.remedy.text, fault.GITHUB + report
 
 
 @pytest.mark.parametrize(

@@ -169,7 +169,7 @@ def test_backend_that_has_returned_is_no_cause(last_lines, check, is_quoted):
 def test_single_warnings_are_all_quoted_without_their_advice():
     lines = ("WARN odd start", "WARN the external endpoint is odd", "WARN Please use explicit addresses")
     description = describe_cluster(build.behind_gateway(), logs={NODE_LOG: lines}, checks=(halted(7),))
-    assert all(line in description for line in lines) and NO_REMEDY in description
+    assert all(line in description for line in lines) and NO_REMEDY.text in description
 
 
 def test_single_error_of_a_controller_leaves_the_services_reason():

@@ -139,7 +139,7 @@ def test_name_server_only_explains_lookups_that_it_mentions(host, is_blamed, has
 
 
 def test_error_of_a_server_selects_no_remedy():
-    assert NO_REMEDY in describe_client(["Error: Internal error"], ("23:59:28 ERROR invalid password",))
+    assert NO_REMEDY.text in describe_client(["Error: Internal error"], ("23:59:28 ERROR invalid password",))
 
 
 def test_simultaneous_server_error_adds_to_a_known_one():
@@ -189,7 +189,7 @@ def test_webhook_log_explains_a_broken_call():
         build.service_with_endpoint("server", "vault", 443, {"app": "server"}, ready=True),
     )
     description = describe_cluster(objects, logs={"vault/server-6d4b-1/server": ("http: panic serving: odd user",)})
-    assert "odd user" in description and NO_REMEDY in description
+    assert "odd user" in description and NO_REMEDY.text in description
 
 
 def describe_missing_secret(certified_secret, *events, conditions=()):
@@ -306,8 +306,8 @@ def test_probes_of_a_server_are_not_quoted():
 
 def test_server_error_displaces_the_advice_of_its_client():
     log = ["Error: no answer from the database. Please create the database first."]
-    assert INSTRUCTION in describe_client(log, ())
-    assert INSTRUCTION not in describe_client(log, ("23:59:28 ERROR odd setting",))
+    assert INSTRUCTION.text in describe_client(log, ())
+    assert INSTRUCTION.text not in describe_client(log, ("23:59:28 ERROR odd setting",))
 
 
 def test_denied_client_shows_its_request_and_vaults_error():
@@ -374,7 +374,7 @@ def test_database_is_found_by_its_clients_driver(image, is_quoted):
     ],
 )
 def test_message_without_a_definite_fix_has_no_remedy(message):
-    assert NO_REMEDY in describe_client((f"Error: {message}",), ())
+    assert NO_REMEDY.text in describe_client((f"Error: {message}",), ())
 
 
 @pytest.mark.parametrize(

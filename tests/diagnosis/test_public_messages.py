@@ -29,8 +29,8 @@ _REFUSED = "2025-12-31 23:59:00.000 UTC 000e WARN [couchdb] handleRequest -> dia
         ("Consensys-Incorporated/quorum/issues/1662", "Fatal: Consensus not specified. Exiting!!", "geth init"),
         ("Phala-Network/phala-blockchain/issues/534", 'Error: Backend("Invalid argument: Column families not opened: col11")', "files are damaged"),
         ("bcgov/von-network/issues/249", "./scripts/manage: line 129: ./cli-scripts/create-wallet.run: Permission denied", "executable"),
-        ("MetaMask/metamask-extension/issues/3135", "Transaction Failed: Error: intrinsic gas too low", NO_REMEDY),
-        ("luguslabs/habs/issues/197", 'Error: Input("Node name too long. If unsure, use none.")', NO_REMEDY),
+        ("MetaMask/metamask-extension/issues/3135", "Transaction Failed: Error: intrinsic gas too low", NO_REMEDY.text),
+        ("luguslabs/habs/issues/197", 'Error: Input("Node name too long. If unsure, use none.")', NO_REMEDY.text),
     ],
 )  # fmt: skip
 def test_the_reason_in_a_log_selects_the_remedy(report: str, line: str, expected: str) -> None:
@@ -45,7 +45,7 @@ def test_the_reason_in_a_log_selects_the_remedy(report: str, line: str, expected
             "juicedata/juicefs-csi-driver/issues/1",
             "mount",
             "special device /jfs/aws-us-east-1 does not exist.",
-            NO_REMEDY,
+            NO_REMEDY.text,
         ),
         (
             "kubernetes/kubernetes/issues/99475",
@@ -57,7 +57,7 @@ def test_the_reason_in_a_log_selects_the_remedy(report: str, line: str, expected
             "longhorn/longhorn/issues/1565",
             "attach",
             "Status [500 Internal Server Error]. Body: [message=unable to attach: volume a not scheduled]",
-            NO_REMEDY,
+            NO_REMEDY.text,
         ),
         (
             "crossplane-contrib/provider-aws/issues/1858",
@@ -93,7 +93,7 @@ def test_the_reason_in_a_log_selects_the_remedy(report: str, line: str, expected
             "containerd/containerd/issues/3369",
             "pull",
             "stat /var/lib/containerd/snapshots/404/fs: no such file or directory",
-            NO_REMEDY,
+            NO_REMEDY.text,
         ),
         (
             "kubernetes/kubernetes/issues/84285",
@@ -105,7 +105,7 @@ def test_the_reason_in_a_log_selects_the_remedy(report: str, line: str, expected
 )
 def test_the_reason_in_an_event_selects_the_remedy(report: str, subject: Subject, message: str, expected: str) -> None:
     explanation = explain(subject, message, Pod(builders.pod()), remedy=NO_REMEDY)
-    assert expected in explanation.remedy, fault.GITHUB + report
+    assert expected in explanation.remedy.text, fault.GITHUB + report
 
 
 @pytest.mark.parametrize(
@@ -184,7 +184,7 @@ def test_a_wrapped_error_keeps_its_reason(lines: tuple[str, ...], expected: str)
 def test_a_survived_problem_selects_no_remedy(last_line: str) -> None:
     description = describe_crash(_REFUSED, _STARTED, last_line)
     assert last_line in description
-    assert NO_REMEDY in description
+    assert NO_REMEDY.text in description
 
 
 @pytest.mark.parametrize(
@@ -195,7 +195,7 @@ def test_a_consequence_does_not_displace_the_earlier_problem(last_line: str) -> 
 
 
 def test_an_instruction_ends_with_its_quotation() -> None:
-    assert find_remedy('Error: Input("No chain. Please specify a chain name.")').endswith("a chain name.")
+    assert find_remedy('Error: Input("No chain. Please specify a chain name.")').text.endswith("a chain name.")
 
 
 @pytest.mark.parametrize(
@@ -211,4 +211,4 @@ def test_an_instruction_ends_with_its_quotation() -> None:
     ],
 )
 def test_a_harmful_or_unrelated_phrase_selects_no_remedy(message: str) -> None:
-    assert find_remedy(message) == ""
+    assert find_remedy(message).text == ""

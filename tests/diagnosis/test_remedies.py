@@ -3,13 +3,21 @@
 from __future__ import annotations
 
 import re
+from itertools import permutations
 
 import pytest
 
-from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.knowledge.entries import load_table
 from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
-from bevel_tui.records.findings import Effect
+from bevel_tui.records.commands import (
+    CommandAccess,
+    CommandEffect,
+    bevel_tui_command,
+    build_rollback,
+    kubectl,
+    parse_command,
+)
+from bevel_tui.records.remedy import Basis, Remedy, choose_remedy
 from tests.diagnosis.known_findings import FINDINGS
 
 #: words of a remedy that lose something; then it must say what
@@ -21,7 +29,7 @@ LOSES = re.compile(
 @pytest.mark.parametrize(
     ("command", "does"),
     [
-        (None, "reads"),
+        ("kubectl --context east api-resources", "reads"),
         ("kubectl --context east -n org get pods -o wide", "reads"),
         ("kubectl --context east -n org rollout status deployment a --timeout=1s", "reads"),
         ("kubectl --context east -n org delete pod node-0", "restarts"),
@@ -37,8 +45,28 @@ LOSES = re.compile(
         ("curl -sS https://vault.example.com/v1/sys/health", "reads"),
     ],
 )
-def test_a_command_has_the_gravest_effect_of_its_parts(command: str | None, does: Effect) -> None:
-    assert find_effect(command) == does
+def test_a_command_has_the_gravest_effect_of_its_parts(command: str, does: CommandEffect) -> None:
+    parsed = parse_command(command)
+    assert (parsed.effect, parsed.render()) == (does, command)
+
+
+def test_a_chain_is_rendered_for_its_cluster() -> None:
+    chain = build_rollback("peer0", "org", 2).and_then(bevel_tui_command("trade"))
+    rollback = "helm --kubeconfig /west --kube-context 'my west' -n org rollback peer0 2"
+    assert chain.deployed_network == "trade"
+    assert chain.bind(CommandAccess("my west", "/west", "/all")).render() == (
+        f"({rollback} --force-conflicts || {rollback}) && bevel-tui deploy trade --kubeconfig /all"
+    )
+
+
+def test_the_strongest_remedy_wins_in_any_order() -> None:
+    logs = kubectl("org", "logs peer0-0")
+    candidates = [
+        Remedy("Read the log.", logs),
+        Remedy("Open the port.", basis=Basis.TRACE),
+        Remedy("Wait.", basis=Basis.OBJECTS),
+    ]
+    assert set(map(choose_remedy, permutations(candidates))) == {Remedy("Open the port.", logs, Basis.TRACE)}
 
 
 def test_no_proposed_command_destroys_anything() -> None:
@@ -50,7 +78,7 @@ def test_no_remedy_of_a_log_pattern_begins_with_a_loss() -> None:
     loss = re.compile(
         rf"{LOSES.pattern}|allow-destructive|new ledger|delete (?:\w+ ){{1,2}}(?:secret|data|key)", re.IGNORECASE
     )
-    grave = [entry.remedy for entry in entries if loss.search(entry.remedy)]
+    grave = [entry.remedy.text for entry in entries if loss.search(entry.remedy.text)]
     assert grave and not [remedy for remedy in grave if loss.search(remedy.split(". ")[0])]
 
 

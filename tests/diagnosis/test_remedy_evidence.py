@@ -29,7 +29,7 @@ _FRAMES = ["main.run({0x1?, 0x2})", "\t/src/main.go:1 +0x1 fp=0xc0 sp=0xc1 pc=0x
     ],
 )
 def test_a_word_or_symptom_selects_no_remedy(message: str) -> None:
-    assert find_remedy(message) == ""
+    assert find_remedy(message).text == ""
 
 
 @pytest.mark.parametrize(
@@ -37,7 +37,7 @@ def test_a_word_or_symptom_selects_no_remedy(message: str) -> None:
     [
         (["curl: (7) Failed to connect", "Error: Failed to obtain Vault token."], "Vault cannot be reached"),
         (["Error: odd response", "Error: Failed to obtain Vault token."], "cannot log in to Vault. Its log shows: Error: odd"),
-        (["WARN too many open files", "Error: odd state"], NO_REMEDY),
+        (["WARN too many open files", "Error: odd state"], NO_REMEDY.text),
         (["Error: an empty password is not permitted"], "received an empty password"),
         (["ERROR: https://alpinelinux.org/main: temporary error"], "cannot reach the Internet"),
         (["ERROR: cannot resize shared memory: No space left on device"], "medium: Memory"),
@@ -70,9 +70,9 @@ def test_a_running_node_explains_its_failed_check(log: tuple[str, ...], expected
     [
         ("mount", "failed to find device path /dev/a", "lsblk"),
         ("balancer", "user supplied IP address 192.0.2.4 was not found", "resource group"),
-        ("balancer", "no quota project is set", NO_REMEDY),
-        ("provision", "odd mountPermissions", NO_REMEDY),
-        ("resize", "odd attachedAt time", NO_REMEDY),
+        ("balancer", "no quota project is set", NO_REMEDY.text),
+        ("provision", "odd mountPermissions", NO_REMEDY.text),
+        ("resize", "odd attachedAt time", NO_REMEDY.text),
         ("release", "nodePort: provided port is not in the valid range", "30000"),
         ("probe", 'strconv.Atoi: parsing "http": invalid syntax', "no port with the name"),
         (
@@ -83,7 +83,7 @@ def test_a_running_node_explains_its_failed_check(log: tuple[str, ...], expected
     ],
 )
 def test_details_of_an_event_decide(subject: Subject, message: str, expected: str) -> None:
-    assert expected in explain(subject, message, Pod(build.pod()), remedy=NO_REMEDY).remedy
+    assert expected in explain(subject, message, Pod(build.pod()), remedy=NO_REMEDY).remedy.text
 
 
 def test_a_gateway_timeout_does_not_blame_readiness() -> None:
@@ -92,7 +92,7 @@ def test_a_gateway_timeout_does_not_blame_readiness() -> None:
 
 
 def test_a_full_subnet_is_not_a_quota() -> None:
-    assert derive("It fails: not enough IP space", code="SVC-LBPEND", kind="Service").remedy == NO_REMEDY
+    assert derive("It fails: not enough IP space", code="SVC-LBPEND", kind="Service").remedy == NO_REMEDY.text
 
 
 def test_a_cluster_issuer_reads_secrets_from_one_namespace() -> None:
@@ -144,7 +144,7 @@ def test_a_message_with_several_causes_says_where_the_reason_is(line: str, first
 
 
 def test_a_repeated_corefile_plugin_gets_no_advice_about_forward() -> None:
-    remedy = find_remedy("plugin/kubernetes: this plugin can only be used once per Server Block")
+    remedy = find_remedy("plugin/kubernetes: this plugin can only be used once per Server Block").text
     assert "only once" in remedy
     assert "forward" not in remedy
 

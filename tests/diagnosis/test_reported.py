@@ -21,7 +21,7 @@ def test_an_unsolved_fault_keeps_its_grade(name: str) -> None:
     rising = ("missed", "rough", "exact")
     judged = evaluate(fault)
     assert rising.index(judged.grade) >= rising.index(UNSOLVED[name])
-    assert judged.heals or NO_REMEDY in judged.first.remedy, "no remedy is better than a wrong one"
+    assert judged.heals or NO_REMEDY.text in judged.first.remedy, "no remedy is better than a wrong one"
 
 
 def test_each_fault_has_its_own_name() -> None:

@@ -95,7 +95,7 @@ def test_only_warnings_about_attempts_make_a_failing_loop() -> None:
     ],
 )
 def test_the_details_of_a_message_select_its_remedy(message: str, expected: str) -> None:
-    assert expected in find_remedy(message)
+    assert expected in find_remedy(message).text
 
 
 @pytest.mark.parametrize(
@@ -103,7 +103,7 @@ def test_the_details_of_a_message_select_its_remedy(message: str, expected: str)
     ["must specify a channel", "account is not on the allowlist", "sync in progress", "I/O error: bad frame", "WARN a is deprecated, please use b instead"],
 )  # fmt: skip
 def test_familiar_words_alone_earn_no_remedy(message: str) -> None:
-    assert find_remedy(message) == ""
+    assert find_remedy(message).text == ""
 
 
 @pytest.mark.parametrize(
@@ -116,7 +116,7 @@ def test_familiar_words_alone_earn_no_remedy(message: str) -> None:
     ],
 )
 def test_the_reason_in_an_event_selects_its_remedy(subject: Subject, message: str, expected: str) -> None:
-    assert expected in explain(subject, message, Pod(build.pod())).remedy
+    assert expected in explain(subject, message, Pod(build.pod())).remedy.text
 
 
 @pytest.mark.parametrize(
@@ -315,7 +315,7 @@ def test_crash_quotes_earlier_errors_without_their_noise(log, expected, unexpect
 def test_single_known_failure_does_not_displace_a_lasting_error(noise):
     node = build.running_node(*["23:59:01 ERROR odd enode"] * 3, noise)
     description = describe_cluster(**node, checks=(NO_PEERS,))
-    assert "odd enode" in description and NO_REMEDY in description
+    assert "odd enode" in description and NO_REMEDY.text in description
 
 
 @pytest.mark.parametrize(
@@ -331,18 +331,18 @@ def test_single_known_failure_does_not_displace_a_lasting_error(noise):
     ],
 )
 def test_limits_and_mismatches_get_their_remedy(message, expected):
-    assert expected in find_remedy(message)
+    assert expected in find_remedy(message).text
 
 
 def test_cname_at_the_apex_needs_no_prefix():
     assert not find_remedy(
         "the name is the apex of the zone and may not have a CNAME record., cnameResourceRecordSetConflict"
-    )
+    ).text
 
 
 def test_denied_layer_needs_no_pull_credentials():
     message = "error parsing HTTP 403 response body: <Error><Code>AccessDenied</Code></Error>"
-    assert "credentials do not help" in explain("pull", message, Pod(build.pod())).remedy
+    assert "credentials do not help" in explain("pull", message, Pod(build.pod())).remedy.text
 
 
 def test_limit_of_the_whole_cluster_must_be_raised():
@@ -485,4 +485,4 @@ def test_weak_signature_of_a_webhook_needs_no_other_ca():
     ],
 )
 def test_familiar_phrase_about_another_thing_has_no_remedy(message):
-    assert NO_REMEDY in describe_cluster(**build.crashing(f"Error: {message}"))
+    assert NO_REMEDY.text in describe_cluster(**build.crashing(f"Error: {message}"))

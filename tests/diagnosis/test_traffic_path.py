@@ -122,7 +122,7 @@ def test_refused_client_quotes_the_gateway_about_its_host(host, is_quoted):
     ],
 )
 def test_timeouts_and_refusals_get_the_advice_of_their_reporter(message, advice):
-    assert advice in find_remedy(message)
+    assert advice in find_remedy(message).text
 
 
 @pytest.mark.parametrize(("port", "is_behind_gateway"), [(443, True), (8443, False)])

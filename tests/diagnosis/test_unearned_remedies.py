@@ -44,29 +44,29 @@ def test_harmful_instruction_is_not_repeated(message):
     ],
 )
 def test_unknown_reason_gets_no_remedy(message):
-    assert NO_REMEDY in describe_cluster(**build.crashing(message))
+    assert NO_REMEDY.text in describe_cluster(**build.crashing(message))
 
 
 @pytest.mark.parametrize(
     ("subject", "message", "expected"),
     [
-        ("schedule", "1 MatchInterPodAffinity, 2 CheckServiceAffinity", NO_REMEDY),
-        ("create", "applying apparmor profile: empty localhost AppArmor profile is forbidden", NO_REMEDY),
-        ("network", 'plugin type="macvlan" failed (add): Link not found', NO_REMEDY),
-        ("network", "Error reading manifest 3.1 in example.test/pause: unauthorized: authentication required", NO_REMEDY),
-        ("pull", "denied: This API method requires billing to be enabled", NO_REMEDY),
+        ("schedule", "1 MatchInterPodAffinity, 2 CheckServiceAffinity", NO_REMEDY.text),
+        ("create", "applying apparmor profile: empty localhost AppArmor profile is forbidden", NO_REMEDY.text),
+        ("network", 'plugin type="macvlan" failed (add): Link not found', NO_REMEDY.text),
+        ("network", "Error reading manifest 3.1 in example.test/pause: unauthorized: authentication required", NO_REMEDY.text),
+        ("pull", "denied: This API method requires billing to be enabled", NO_REMEDY.text),
         ("pull", "denied: requested access to the resource is denied", "image's name"),
-        ("pull", "failed to extract layer sha256:00d2: unpigz: corrupted -- crc32 mismatch", NO_REMEDY),
-        ("mount", "'fsck' found errors on /dev/sdd: it has unsupported feature(s): FEATURE_C12", NO_REMEDY),
-        ("mount", "mount error(115): Operation now in progress", NO_REMEDY),
+        ("pull", "failed to extract layer sha256:00d2: unpigz: corrupted -- crc32 mismatch", NO_REMEDY.text),
+        ("mount", "'fsck' found errors on /dev/sdd: it has unsupported feature(s): FEATURE_C12", NO_REMEDY.text),
+        ("mount", "mount error(115): Operation now in progress", NO_REMEDY.text),
         ("mount", 'failed to mount the volume as "ext4", it already contains xfs. wrong fs type', "fsType to xfs"),
-        ("provision", "code = PermissionDenied desc = The API has not been used in this project", NO_REMEDY),
+        ("provision", "code = PermissionDenied desc = The API has not been used in this project", NO_REMEDY.text),
         ("balancer", "Invalid value for field 'resource.IPAddress': '192.0.2.4'. Specified IP address is in-use", "what is using"),
         ("start", 'exec: "peer node start": executable file not found in $PATH', "separate items"),
     ],
 )  # fmt: skip
 def test_whole_message_of_kubernetes_decides(subject, message, expected):
-    assert expected in explain(subject, message, Pod(build.pod()), remedy=NO_REMEDY).remedy
+    assert expected in explain(subject, message, Pod(build.pod()), remedy=NO_REMEDY).remedy.text
 
 
 @pytest.mark.parametrize(
@@ -97,7 +97,7 @@ def test_full_disk_is_the_claim_only_below_its_mount(path, expected):
 
 @pytest.mark.parametrize(
     ("line", "expected"),
-    [("INFO Starting new round 4", "validators are ready"), ("INFO Waiting for a pivot block", NO_REMEDY)],
+    [("INFO Starting new round 4", "validators are ready"), ("INFO Waiting for a pivot block", NO_REMEDY.text)],
 )
 def test_halted_ledger_blames_validators_only_during_consensus(line, expected):
     assert expected in describe_cluster(**build.running_node(line), checks=(halted(3),))

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bevel_tui.diagnosis.rules.all_rules import collect_findings
+from bevel_tui.diagnosis.rules.all_rules import apply_rules
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.collection import collect
 from tests.diagnosis.reported.fault import Recorded
@@ -22,7 +22,7 @@ def find_problems(line, service):
     service = {**service, "spec": {**service["spec"], "selector": {"app": "gateway"}}}
     objects = build.merge(given["objects"], {"Service": [service]})
     (cluster,) = collect([Recorded("", "", "", "", "", objects, logs=given["logs"])])[0].snapshot.clusters
-    return collect_findings(cluster, frozenset())
+    return apply_rules(cluster, frozenset())
 
 
 def find_crash(line):

@@ -32,7 +32,7 @@ def test_domain_of_a_host_begins_with_its_address() -> None:
 
 def test_pods_without_an_answer_get_the_setting_against_rebind_protection() -> None:
     dns = Hop("dns", "DNS", "failed")
-    remedy = explain_trace(PathTrace("rpc.10-0-0-7.sslip.io", "west", "no-record", (dns,), origin="east")).remedy
+    remedy = explain_trace(PathTrace("rpc.10-0-0-7.sslip.io", "west", "no-record", (dns,), origin="east")).remedy.text
     assert "private-domain: sslip.io" in remedy
 
 

@@ -8,8 +8,8 @@ from dataclasses import replace
 from bevel_tui import api
 from bevel_tui.api.backup import restore_backup, take_backup
 from bevel_tui.api.repairs import is_fix, list_repairs
-from bevel_tui.diagnosis.refused_deployments import find_network_to_deploy
 from bevel_tui.diagnosis.rules.manual_changes import list_read_objects
+from bevel_tui.records.commands import parse_command
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot_file import from_tree
@@ -72,7 +72,7 @@ async def test_no_deployment_is_suggested_until_a_lost_key_is_restored(deployed)
             findings = api.diagnose(snapshot).findings
             assert {"HELM-GONE", "JOB-RESULT-GONE", "LEDGER-BLOCKED"} <= {finding.code for finding in findings}
             for finding in findings:
-                assert find_network_to_deploy(finding.command) is None
+                assert not finding.command or parse_command(finding.command).deployed_network is None
                 fixes = {repair.kind for repair in list_repairs(snapshot, finding) if is_fix(repair, finding)}
                 assert fixes <= {"put-back"}
 

@@ -5,10 +5,10 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.diagnosis.finding import bevel_tui_command
+from bevel_tui.records.commands import bevel_tui_command, parse_command
 from bevel_tui.records.findings import Diagnosis, Facts, Finding
-from bevel_tui.views.local_findings import adapt_findings
-from bevel_tui.views.own_preset import shorten_command, use_own_preset
+from bevel_tui.ui.dashboard.action_dialog import shorten_command
+from bevel_tui.views.local_findings import adapt_findings, use_own_preset
 from tests.ui.dashboard.recorded import healthy
 
 
@@ -16,16 +16,19 @@ def test_file_is_named_only_if_the_name_finds_nothing():
     command = bevel_tui_command("besu-two-clusters", "plan --diff")
     clusters = tuple(replace(cluster, kubeconfig="/own.yaml") for cluster in healthy().clusters)
     with_own_kubeconfigs = replace(healthy(), clusters=clusters)
-    assert use_own_preset(command, with_own_kubeconfigs, "") == "bevel-tui plan besu-two-clusters --diff"
-    assert use_own_preset(command, with_own_kubeconfigs, "--preset my.yaml") == "bevel-tui plan --preset my.yaml --diff"
+    assert use_own_preset(command, with_own_kubeconfigs, "").render() == "bevel-tui plan besu-two-clusters --diff"
+    assert (
+        use_own_preset(command, with_own_kubeconfigs, "--preset my.yaml").render()
+        == "bevel-tui plan --preset my.yaml --diff"
+    )
 
 
 def test_dialogs_show_one_short_command():
-    assert shorten_command("helm rollback a 2 --force-conflicts || helm rollback a 2") == (
+    assert shorten_command(parse_command("helm rollback a 2 --force-conflicts || helm rollback a 2")) == (
         "helm rollback a 2 --force-conflicts"
     )
-    assert shorten_command("kubectl get job a -o json | jq . | kubectl replace -f -") == ""
-    assert shorten_command("kubectl delete pod a") == "kubectl delete pod a"
+    assert shorten_command(parse_command("kubectl get job a -o json | jq . | kubectl replace -f -")) == ""
+    assert shorten_command(parse_command("kubectl delete pod a")) == "kubectl delete pod a"
 
 
 @pytest.mark.parametrize(("is_image", "verb"), [(True, "deploy"), (False, "dashboard")])

@@ -5,17 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.finding import extend_cause, get_advice, replace_remedy
+from bevel_tui.diagnosis.finding import extend_cause, propose_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import find_age
 from bevel_tui.diagnosis.object_fields import find_service_pods, quote
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
+from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl
 
 _MAX_LOG_AGE_SECONDS = 60.0
 #: an address, followed by the error of a connection or DNS query that got no response [Go: net; Fabric: internal/pkg/comm]
@@ -49,9 +50,10 @@ def explain_hairpin(outage: Finding, clients: Sequence[PathPod], checks: Sequenc
     outage = extend_cause(
         outage, f"Pods in {cluster} time out at their own gateway's address {address}, which this machine can reach."
     )
-    return replace_remedy(
+    return propose_remedy(
         outage,
-        f"Check that the router or load balancer allows hairpin connections (NAT loopback). {get_advice(outage)}",
+        "Check that the router or load balancer allows hairpin connections (NAT loopback). " + outage.advice,
+        Basis.TRACE,
     )
 
 
@@ -98,12 +100,10 @@ def _explain_error(finding: Finding, client: PathPod, error: str, age: float) ->
         remedy = f"`bevel-tui check` shows whether CoreDNS can reach its upstream name servers. If it can: {remedy}"
     else:
         remedy += " Also check the server's port and TLS settings."
-    revised = finding.model_copy(
-        update={"cause": cause, "evidence": (quote(lost[0]), *finding.evidence), "effect": "reads"}
-    )
+    revised = finding.model_copy(update={"cause": cause, "evidence": (quote(lost[0]), *finding.evidence)})
     revised = revised.with_facts(replace(finding.facts, problem="", details=(), names_node=True))
-    command = kubectl(client.cluster.context or client.cluster.cluster, servers[0].namespace)
-    return replace_remedy(revised, remedy, f"{command} get pods,networkpolicies -o wide")
+    command = kubectl(servers[0].namespace, "get pods,networkpolicies -o wide")
+    return propose_remedy(revised, Remedy(remedy, command), Basis.TRACE)
 
 
 def _list_pods_at(cluster: ClusterSnapshot, host: str, own_namespace: str | None) -> list[Pod]:

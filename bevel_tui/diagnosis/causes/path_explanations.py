@@ -11,14 +11,15 @@ from dataclasses import replace
 from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, is_symptom, list_ledger_causes
 from bevel_tui.diagnosis.causes.machine_links import explain_hairpin, name_machines
 from bevel_tui.diagnosis.causes.root_causes import order_findings
-from bevel_tui.diagnosis.finding import extend_cause, get_advice, name_node, replace_remedy
+from bevel_tui.diagnosis.finding import extend_cause, name_node, propose_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod
-from bevel_tui.diagnosis.knowledge.advice import has_advice, load_advice
+from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.remedies.resync_remedies import advise_on_corrupt_data
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.diagnosis.rules.shortages import find_machine, is_machine_busy, list_limit_shares, list_volumes
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.remedy import Basis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
@@ -86,8 +87,10 @@ def _add_node_facts(ledger: LedgerCauses, root: Finding) -> Finding:
     path_pod = next((one for one in ledger.pods if one.item == locate_finding(root)), None)
     if path_pod is None or path_pod.state is None:
         return root
-    if has_advice(get_advice(root), load_advice("corrupt-database")):
-        root = replace_remedy(root, advise_on_corrupt_data(ledger.network, ledger.health, path_pod, path_pod.state))
+    if root.advice.includes(load_advice("corrupt-database")):
+        root = propose_remedy(
+            root, advise_on_corrupt_data(ledger.network, ledger.health, path_pod, path_pod.state), Basis.RELATED
+        )
     return name_node(root, path_pod.name)
 
 
@@ -108,7 +111,7 @@ def _add_exclusions(ledger: LedgerCauses, symptom: Finding) -> Finding:
         noun = "machine" if len(busy) == 1 else "machines"
         sentences.append(f"CPU is also exhausted on {noun} {join_names(busy, most=3)}.")
     if symptom.code == "NET-CLOSED":
-        symptom = replace_remedy(symptom, get_advice(symptom) + _SUGGEST_TRACE)
+        symptom = propose_remedy(symptom, symptom.advice + _SUGGEST_TRACE)
     return extend_cause(symptom, " ".join(sentences)) if sentences else symptom
 
 

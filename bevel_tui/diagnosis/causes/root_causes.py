@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from itertools import takewhile
 
 from bevel_tui.diagnosis.catalogue import BY_CODE, LAST_RESORT, ONLY_AS_CAUSE, rank_as_cause
@@ -20,8 +21,7 @@ from bevel_tui.diagnosis.causes.outdated_log_lines import is_contradicted
 from bevel_tui.diagnosis.causes.shared_causes import is_on_failing_gateway
 from bevel_tui.diagnosis.causes.traced_causes import has_same_stop, is_ruled_out_by_trace, rank_traced
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_address, is_unreached_backend
-from bevel_tui.diagnosis.command_effects import find_effect
-from bevel_tui.diagnosis.finding import ClusterItem, get_advice, has_no_remedy, replace_remedy
+from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy, propose_remedy
 from bevel_tui.diagnosis.logs.log_lines import split_count
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
@@ -35,6 +35,7 @@ from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
 from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.remedy import Basis
 from bevel_tui.records.snapshot import Snapshot
 
 #: maximum number of dependency hops between a problem and its cause
@@ -73,9 +74,7 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     search.choose_causes()
     reported = {}
     for finding in search.list_reported():
-        effect = find_effect(finding.command) if finding.command else None
-        links = {"caused_by": search.find_reported_cause(finding), "effect": effect}
-        reported[finding.id] = finding.model_copy(update=links)
+        reported[finding.id] = finding.model_copy(update={"caused_by": search.find_reported_cause(finding)})
     unreported = (finding for finding in search.findings.values() if finding.id not in reported)
     logs = [finding for finding in unreported if finding.code == "POD-LOG" and finding.severity != "info"]
     ordered_findings = tuple(order_findings(graph, _escalate_warnings(_inherit_remedies(reported))))
@@ -363,7 +362,7 @@ def _inherit_remedies(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
         if len(last_clause) >= _MIN_CLAUSE_LENGTH and last_clause in " ".join(
             (finding.facts.quotation, *finding.evidence)
         ):
-            inherited[cause.id] = replace_remedy(cause, get_advice(finding))
+            inherited[cause.id] = propose_remedy(cause, replace(finding.advice, command=None), Basis.RELATED)
     return inherited
 
 

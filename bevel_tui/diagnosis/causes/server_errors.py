@@ -19,15 +19,8 @@ from bevel_tui.diagnosis.causes.server_lookup import (
     list_routed_hosts,
     list_service_pods,
 )
-from bevel_tui.diagnosis.finding import (
-    end_sentence,
-    extend_cause,
-    get_advice,
-    has_no_remedy,
-    kubectl,
-    replace_remedy,
-)
-from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY, has_advice
+from bevel_tui.diagnosis.finding import end_sentence, extend_cause, has_no_remedy, propose_remedy
+from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import explain_response_flags
 from bevel_tui.diagnosis.logs.log_lines import (
@@ -49,8 +42,10 @@ from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
 from bevel_tui.diagnosis.object_fields import identify_object, list_claims, quote, read_logs
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program, list_program_lines
 from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeService, Pod
+from bevel_tui.records.remedy import Basis, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: the key of a log (``namespace/pod/container``) and one of its lines
@@ -179,7 +174,7 @@ def _add_unsealing_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding
     remedy = (
         "Vault could not be unsealed. Fix the error in its log. If Vault then stays sealed, run vault operator unseal."
     )
-    return replace_remedy(explained, remedy)
+    return propose_remedy(explained, remedy, Basis.RELATED)
 
 
 def _add_mentioned_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
@@ -212,7 +207,7 @@ def _add_driver_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     volumes = [name for name in volume_names if name]
     lines = [(key, line) for key, line in list_program_lines(snapshot, program) if _has_any(line, volumes)]
     # the generic timeout advice does not apply if the driver reports an error
-    unexplained = replace_remedy(finding, NO_REMEDY)
+    unexplained = propose_remedy(finding, NO_REMEDY, Basis.RELATED)
     explained = _add_error(unexplained, lines)
     return finding if explained is unexplained else explained
 
@@ -242,10 +237,11 @@ def _add_error(
         error = f"{end_sentence(error)}{meaning}"
     extended = extend_cause(finding, f"{introduction.format(pod=pod_name)}: {error}", error)
     has_connected = states_failed_connection(finding.facts.quotation) and states_protocol_error(error)
-    if not has_connected and not has_advice(get_advice(finding), NO_REMEDY, INSTRUCTION):
+    if not has_connected and not finding.advice.includes(NO_REMEDY, INSTRUCTION):
         # Vault returns the same response for every denial, so its own log is more specific
         if finding.code == "VLT-DENY":
-            return replace_remedy(extended, f"Check the error in the log of {pod_name} first. " + get_advice(finding))
+            return propose_remedy(extended, f"Check the error in the log of {pod_name} first. " + finding.advice)
         return extended
     remedy = NO_REMEDY + f" Check the lines around this error in the log of {pod_name}."
-    return replace_remedy(extended, remedy, kubectl(pod_namespace, f"logs {pod_name} -c {container} --tail=100"))
+    command = kubectl(pod_namespace, f"logs {pod_name} -c {container} --tail=100")
+    return propose_remedy(extended, make_remedy(remedy, command), Basis.RELATED)

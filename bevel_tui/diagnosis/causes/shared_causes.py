@@ -9,13 +9,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, get_advice, locate_cluster
+from bevel_tui.diagnosis.finding import ClusterItem, locate_cluster
 from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.object_fields import blame_node, has_ready_containers, list_mounted_objects
 from bevel_tui.diagnosis.rules.dependencies import locate_finding, parse_key
 from bevel_tui.diagnosis.short_findings import split_cause
 from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.findings import Finding, Severity
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, object_key
@@ -90,10 +91,9 @@ def _summarize_group(
     members: list[Finding], shared: ClusterItem, cause: str, evidence: Iterable[str] = (), first_step: str = ""
 ) -> SharedCause:
     """Summarize `members` in one finding about their `shared` object, with the first member's remedy and command."""
-    remedy = first_step + get_advice(members[0])
-    command = members[0].command
+    remedy = first_step + members[0].advice
     severity = _find_severity(members)
-    return shared.report("SHARED", cause, remedy, command=command, evidence=evidence, severity=severity), members
+    return shared.report("SHARED", cause, remedy, evidence=evidence, severity=severity), members
 
 
 def _summarize_routes(roots: list[Finding]) -> Iterator[SharedCause]:
@@ -117,7 +117,12 @@ def _summarize_routes(roots: list[Finding]) -> Iterator[SharedCause]:
 
 def _summarize_deletions(roots: list[Finding]) -> Iterator[SharedCause]:
     """Yield a finding for each group of releases whose deleted objects can be restored with a single command."""
-    for members in group_pairs((f.command, f) for f in roots if f.code == "HELM-GONE" and f.command).values():
+    groups: dict[tuple[ShellCommand, str], list[Finding]] = {}
+    for finding in roots:
+        command = finding.advice.command
+        if finding.code == "HELM-GONE" and command:
+            groups.setdefault((command, command.network or finding.cluster), []).append(finding)
+    for members in groups.values():
         if len(members) >= _MIN_WITH_SHARED_OBJECT:
             kinds = ", ".join(sorted({finding.kind for finding in members}))
             yield _summarize_group(

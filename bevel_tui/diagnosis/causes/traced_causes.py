@@ -53,4 +53,4 @@ def _locate_stop(finding: Finding) -> tuple[object, ...] | None:
     gateway_outcomes = {one.outcome for one in trace.get_hop("gateway").attempts}
     if trace.stops_at == "gateway" and "ok" in gateway_outcomes and gateway_outcomes & LOST:
         return (*place, "between machines")
-    return (*place, finding.remedy, finding.command)
+    return (*place, finding.advice)

@@ -16,9 +16,10 @@ from dataclasses import dataclass, field
 from functools import cache, cached_property
 from typing import TYPE_CHECKING, Any
 
-from bevel_tui.diagnosis.knowledge.advice import Advice, compose_advice, list_placeholders
+from bevel_tui.diagnosis.knowledge.advice import compose_advice
 from bevel_tui.diagnosis.knowledge.files import expand_pattern, read_file
 from bevel_tui.records.findings import LogClaim, Severity
+from bevel_tui.records.remedy import Remedy, list_placeholders
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.log_pattern import LogPattern
@@ -43,11 +44,11 @@ class Entry:
     #: the finding's code, the clause that completes its cause, its remedy, and the arguments for its kubectl command
     code: str = ""
     cause: str = ""
-    remedy: Advice = field(default_factory=Advice)
+    remedy: Remedy = field(default_factory=Remedy)
     command: str = ""
     severity: Severity | None = None
     #: remedies keyed by the role of the reporting component, with ``other`` as the fallback
-    remedies: Mapping[str, Advice] = field(default_factory=dict)
+    remedies: Mapping[str, Remedy] = field(default_factory=dict)
     #: whether the problem persists until somebody intervenes
     is_final: bool = False
     #: whether the pattern only describes a symptom, so that the remedy applies only if the message gives no deeper

@@ -13,13 +13,13 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_EVENT
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
-from bevel_tui.diagnosis.messages.quoted_message import Remedy
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.commands import ShellCommand, kubectl
+from bevel_tui.records.remedy import Explanation, Remedy, make_remedy
 from bevel_tui.records.text.quantities import number
+from bevel_tui.records.text.shell import quoted
 
 
 class AdmissionRefusal(NamedTuple):
@@ -95,11 +95,10 @@ def find_refusal(message: str) -> AdmissionRefusal | None:
     return next((refusal for refusal in _read_refusals() if refusal.words.search(message)), None)
 
 
-def explain_refusal(refusal: AdmissionRefusal, message: str, namespace: str, account: str = "default") -> Problem:
+def explain_refusal(refusal: AdmissionRefusal, message: str, namespace: str, account: str = "default") -> Explanation:
     """Explain a message that `refusal` matches. `account` is the pod's ServiceAccount.
 
-    In the result, the cause is a clause, and the command contains only the arguments for running kubectl in the
-    namespace.
+    In the result, the cause is a clause.
     """
     match = refusal.words.search(message)
     parts = {
@@ -121,9 +120,8 @@ def explain_refusal(refusal: AdmissionRefusal, message: str, namespace: str, acc
             f"comply, or disable injection for namespace {namespace}."
         )
         remedy = f"{injector_advice} {remedy}" if refusal.code == "POD-SECURITY" else injector_advice
-    return Problem(
-        refusal.why.format(**parts), remedy, code=refusal.code, command=raised or refusal.arguments.format(**parts)
-    )
+    command = kubectl(namespace, raised or refusal.arguments.format(**parts))
+    return Explanation(refusal.why.format(**parts), make_remedy(remedy, command), refusal.code)
 
 
 def find_least_level(message: str) -> str:
@@ -138,7 +136,7 @@ def _find_least_constraint(message: str) -> str:
     return "hostmount-anyuid" if "hostPath" in message else "anyuid"
 
 
-def _choose_remedy(code: str, parts: dict[str, str], reason: str) -> str:
+def _choose_remedy(code: str, parts: dict[str, str], reason: str) -> str | Remedy:
     namespace = parts["ns"]
     if "scopes" in parts:
         return (
@@ -155,7 +153,7 @@ def _choose_remedy(code: str, parts: dict[str, str], reason: str) -> str:
     return _ADVICE[code].format(**parts) if code in _ADVICE else UNKNOWN_EVENT
 
 
-def _advise_on_denial(parts: dict[str, str], reason: str) -> str:
+def _advise_on_denial(parts: dict[str, str], reason: str) -> str | Remedy:
     if _BROKEN_POLICY.match(parts["words"]):
         return NO_REMEDY + " The policy or webhook itself is failing, so check its configuration and its log."
     rule = f"policy {parts['policy']}" if "policy" in parts else f"webhook {parts['webhook']}"
@@ -227,5 +225,5 @@ def advise_limit_range(message: str, namespace: str | None) -> Remedy | None:
         f"{quota} requires {required} for every container. Create a LimitRange with defaults, which also covers init containers "
         "and sidecars, for which charts often set no values. Kubernetes then creates the pods automatically. For Fabric and Besu, "
         "`pods.size` in the preset sets CPU and memory on all containers.",
-        f"echo '{document}' | {kubectl(namespace, 'create -f -')}",
+        ShellCommand("echo", (quoted(document),), pipe=kubectl(namespace, "create -f -")),
     )

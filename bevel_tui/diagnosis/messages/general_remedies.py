@@ -12,11 +12,12 @@ from collections.abc import Iterator
 from functools import lru_cache
 from itertools import chain
 
-from bevel_tui.diagnosis.knowledge.advice import CONNECT, CONNECT_LOCALLY, INSTRUCTION, KEEP_IDENTITY, Advice
+from bevel_tui.diagnosis.knowledge.advice import CONNECT, CONNECT_LOCALLY, INSTRUCTION, KEEP_IDENTITY
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import LOCAL_ADDRESS, states_protocol_error
 from bevel_tui.diagnosis.messages.match_error_phrases import has_inner_cause, states_problem, unify_numbers
+from bevel_tui.records.remedy import Remedy
 
 #: wrapper text that identifies who reports a message rather than what is wrong [apimachinery: api/errors; helm:
 #: pkg/action; gRPC]
@@ -104,7 +105,7 @@ _NETWORK = LazyRegex(r"(?i)conn|dial|://|\b(?:tcp|udp|i/o|route|unreachable|ETIM
 
 
 @lru_cache(maxsize=4096)  # many containers fail with the same message
-def find_remedy(message: str) -> Advice:
+def find_remedy(message: str) -> Remedy:
     """Return a remedy for a message, or an empty one if it has neither an instruction nor a known kind of error.
 
     The remedy never repeats an instruction that could lose data, and never suggests replacing a lost key or identity.
@@ -126,7 +127,7 @@ def find_remedy(message: str) -> Advice:
             return error_kind.remedy.fill(**parts)
         if _is_about_connection(text):
             return CONNECT_LOCALLY if LOCAL_ADDRESS.search(text) else CONNECT
-    return Advice()
+    return Remedy()
 
 
 def _find_instruction(text: str) -> str:

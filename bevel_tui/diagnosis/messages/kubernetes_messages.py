@@ -10,22 +10,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Literal, NamedTuple
 
-from bevel_tui.diagnosis.finding import kubectl, locate
-from bevel_tui.diagnosis.knowledge.advice import (
-    CONNECT,
-    CONNECT_LOCALLY,
-    UNKNOWN_DRIVER,
-    UNKNOWN_EVENT,
-    UNKNOWN_NODE,
-    Advice,
-)
+from bevel_tui.diagnosis.finding import locate
+from bevel_tui.diagnosis.knowledge.advice import CONNECT, CONNECT_LOCALLY, UNKNOWN_DRIVER, UNKNOWN_EVENT, UNKNOWN_NODE
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.match_error_phrases import has_inner_cause, has_unexplained_words
+from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.remedy import Explanation, Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.shell import quoted
 
@@ -60,7 +54,7 @@ class _Fallback(NamedTuple):
 
     kind: str
     code: str
-    remedy: str
+    remedy: str | Remedy
     command: str = "-n {ns} describe pod {pod}"
 
 
@@ -173,11 +167,11 @@ def explain(
     message: str,
     about: KubeObject,
     *,
-    remedy: str = "",
+    remedy: str | Remedy = "",
     registry: str = _UNNAMED_REGISTRY,
     retry: str = "deploy again",
     quotes: bool = True,
-) -> Problem:
+) -> Explanation:
     """Explain a message about an object.
 
     For an unrecognized message, the result contains the message itself, with `remedy` or the subject's default remedy
@@ -198,18 +192,17 @@ def explain(
         fallback = _FALLBACKS[subject]
         remedy = find_remedy(message) or remedy or fallback.remedy
         command = _fill_command(fallback.command, names)
-        return Problem(extract_core_message(message), remedy, code=fallback.code, command=command)
+        return Explanation(extract_core_message(message), make_remedy(remedy, command), fallback.code)
     known_meaning, parts = meaning_and_parts
     placeholders = {**names, "registry": registry, "retry": retry, **parts, "message": extract_core_message(message)}
     known_remedy = known_meaning.remedy.fill(**placeholders)
     if known_meaning.has_own_reason:
         known_remedy = _advise_on_failing_plugin(parts["why"], known_remedy)
     paraphrase = known_meaning.cause.format(**placeholders)
-    return Problem(
+    return Explanation(
         _add_unexplained_words(known_meaning, paraphrase, message) if quotes else paraphrase,
-        known_remedy,
+        make_remedy(known_remedy, _fill_command(known_meaning.command, placeholders)),
         code=known_meaning.code,
-        command=_fill_command(known_meaning.command, placeholders),
         is_final=known_meaning.is_final,
     )
 
@@ -231,11 +224,11 @@ def report_message(
     problem = explain(subject, message, about)
     cause = f"{effect}: {problem.cause}." if problem.cause else f"{effect}."
     return locate(snapshot, _FALLBACKS[subject].kind, about).report(
-        problem.code, cause, problem.remedy, command=problem.command, evidence=evidence or (message,), blames=blames
+        problem.code, cause, problem.remedy, evidence=evidence or (message,), blames=blames
     )
 
 
-def _advise_on_failing_plugin(reason: str, check_plugin: Advice) -> Advice:
+def _advise_on_failing_plugin(reason: str, check_plugin: Remedy) -> Remedy:
     """Return the remedy for a network plugin's error. `check_plugin` is only used if the plugin's agent may be down."""
     remedy = find_remedy(reason)
     if not _AGENT_DOWN.search(reason):
@@ -259,5 +252,7 @@ def _add_unexplained_words(meaning: Entry, cause: str, message: str) -> str:
     return f"{cause}: {quotation}" if cause.endswith(")") else f"{cause} ({quotation})"
 
 
-def _fill_command(arguments: str, names: dict[str, str]) -> str:
-    return kubectl(None, arguments.format(**{key: quoted(value) for key, value in names.items()})) if arguments else ""
+def _fill_command(arguments: str, names: dict[str, str]) -> ShellCommand | None:
+    return (
+        kubectl(None, arguments.format(**{key: quoted(value) for key, value in names.items()})) if arguments else None
+    )

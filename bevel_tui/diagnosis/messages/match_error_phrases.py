@@ -12,11 +12,12 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Literal, NamedTuple
 
-from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, Remedy
+from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage
 from bevel_tui.diagnosis.object_fields import list_claim_names
+from bevel_tui.records.commands import ShellCommand, kubectl
+from bevel_tui.records.remedy import Remedy, make_remedy
 from bevel_tui.records.text.shell import quoted
 
 
@@ -31,7 +32,7 @@ class Reporter(NamedTuple):
     title: str
     node: str
     settings: str
-    command: str
+    command: ShellCommand | None
 
 
 def find_reporter(quotation: QuotedMessage) -> Reporter:
@@ -56,10 +57,10 @@ def find_reporter(quotation: QuotedMessage) -> Reporter:
         settings = f"The value comes from {source}, or from the storage driver's settings."
         return Reporter("storage", "the storage system", node, settings, kubectl(None, arguments))
     if finding.code in {"POD-CFG", "POD-START", "POD-SANDBOX", "POD-STATE"}:
-        return Reporter("node", node, node, quotation.settings.text, "")
+        return Reporter("node", node, node, quotation.settings.text, None)
     if finding.kind not in {"Pod", "Job"}:
         title = f"{finding.kind} {finding.name}"
-        return Reporter("object", title, node, f"This setting is in {title}.", "")
+        return Reporter("object", title, node, f"This setting is in {title}.", None)
     settings = quotation.settings.text
     if not quotation.network:
         settings = f"The value comes from {' '.join(quotation.workload)}, or from the program's configuration or input."
@@ -107,7 +108,7 @@ def derive_option(quotation: QuotedMessage) -> Remedy | None:
         what = _find_subject(statement, quotation.text)
         if what:
             settings = quotation.settings
-            return Remedy(statement.remedies["other"].fill(what=what, settings=settings.text), settings.command)
+            return make_remedy(statement.remedies["other"].fill(what=what, settings=settings.text), settings.command)
     return None
 
 
@@ -125,7 +126,7 @@ def derive_from_statement(quotation: QuotedMessage) -> Remedy | None:
             return None
         text = statement.remedies.get(reporter.role, statement.remedies.get("other"))
         if text is not None:
-            return Remedy(text.fill(what=what, **reporter._asdict()), reporter.command) if text else None
+            return make_remedy(text.fill(what=what, **reporter._asdict()), reporter.command) if text else None
     return None
 
 

@@ -4,19 +4,13 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl
 from bevel_tui.diagnosis.object_fields import list_job_pods, workload_of
+from bevel_tui.records.commands import bevel_tui_command, kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.shell import quoted
-
-
-class Remedy(NamedTuple):
-    """A remedy's text and command. If the command is empty, the finding keeps its existing one."""
-
-    text: str
-    command: str = ""
 
 
 class QuotedMessage(NamedTuple):
@@ -45,7 +39,7 @@ class QuotedMessage(NamedTuple):
         if network:
             return Remedy(
                 "The value comes from the preset and the chart. If it was changed manually, deploy again to restore it.",
-                bevel_tui_command(network, "plan --diff "),
+                bevel_tui_command(network, "plan --diff"),
             )
         return Remedy(
             f"This setting is in {kind} {workload_name}.",

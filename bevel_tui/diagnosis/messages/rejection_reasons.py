@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from bevel_tui.diagnosis.knowledge.entries import Entry
-from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.platforms.registry import log_patterns
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeObject
@@ -42,7 +41,7 @@ def find_rejection(snapshot: ClusterSnapshot, client: KubeObject, client_error: 
                 if match:
                     return Problem(
                         match["reason"],
-                        reason.problem.remedy or find_remedy(match["reason"]) or "",
+                        reason.problem.remedy,
                         places=(pod_name,),
                         evidence=(line,),
                     )

@@ -6,15 +6,16 @@ from __future__ import annotations
 
 from difflib import get_close_matches
 
-from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import CONNECT_LOCALLY
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
-from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, Remedy
+from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage
 from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import KubeService
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: host and port, as in `10.0.0.1:80`, `orderer:7050`, `('10.0.0.1', 9000)`, `db/10.0.0.1:5432`, `/10.0.0.1:5432`, `node port 443`
@@ -94,7 +95,7 @@ def derive_target(quotation: QuotedMessage) -> Remedy | None:
 def _describe_localhost(quotation: QuotedMessage, port: int) -> Remedy:
     """Return the remedy for a failed connection to localhost, which may be meant for another container in the pod."""
     if quotation.finding.code == "POD-SANDBOX" or len(quotation.pod.pod_spec.containers) < 2:
-        return Remedy(CONNECT_LOCALLY)
+        return CONNECT_LOCALLY
     return Remedy(
         f"Another container in the same pod should be listening on port {port}. Check its state and log. "
         "If the server runs elsewhere, set its address: localhost is often only a default.",

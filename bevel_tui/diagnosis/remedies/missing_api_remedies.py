@@ -6,13 +6,14 @@ import re
 from collections.abc import Mapping
 from difflib import get_close_matches
 
-from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.knowledge.entries import compile_pattern
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.admission_refusals import advise_limit_range
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
-from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, Remedy
+from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage
+from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.text.shell import quoted
 
 # ---------------------------------------------------------------- permissions
@@ -68,13 +69,13 @@ def derive_permission(quotation: QuotedMessage) -> Remedy | None:
     return Remedy(f"{text} {check}", _build_grant_command(match, resource))
 
 
-def _build_grant_command(match: re.Match[str], resource: str) -> str:
+def _build_grant_command(match: re.Match[str], resource: str) -> ShellCommand:
     prefix = "" if match["place"] else "cluster"
     role = quoted(f"{match['account']}-{match['resource'].replace('/', '-')}")
     verbs = "get,create,update" if match["resource"] == "leases" else _VERBS.get(match["verb"], match["verb"])
     create = f"create {prefix}role {role} --verb={verbs} --resource={quoted(resource)}"
     bind = f"create {prefix}rolebinding {role} --{prefix}role={role} --serviceaccount={match['namespace']}:{match['account']}"
-    return f"{kubectl(match['place'], create)} && {kubectl(match['place'], bind)}"
+    return kubectl(match["place"], create).and_then(kubectl(match["place"], bind))
 
 
 # ---------------------------------------------------------------- definitions

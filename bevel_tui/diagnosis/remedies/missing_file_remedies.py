@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, Remedy
+from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage
 from bevel_tui.diagnosis.object_fields import is_missing, list_claim_names
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.objects import JsonView, Pod
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.text.shell import quoted
 
 #: a path with at least two parts

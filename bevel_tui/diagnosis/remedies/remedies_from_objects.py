@@ -8,11 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 
-from bevel_tui.diagnosis.command_effects import find_effect
-from bevel_tui.diagnosis.finding import get_advice, replace_remedy
-from bevel_tui.diagnosis.knowledge.advice import CHART_VALUES, CONNECT, KEEP_IDENTITY, NO_REMEDY, has_advice
+from bevel_tui.diagnosis.finding import propose_remedy
+from bevel_tui.diagnosis.knowledge.advice import CHART_VALUES, KEEP_IDENTITY
 from bevel_tui.diagnosis.messages.match_error_phrases import derive_from_statement, derive_option
-from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, Remedy, find_reporting_pod
+from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, find_reporting_pod
 from bevel_tui.diagnosis.remedies.connection_remedies import derive_api_server, derive_mesh, derive_target
 from bevel_tui.diagnosis.remedies.missing_api_remedies import (
     derive_api_version,
@@ -23,7 +22,9 @@ from bevel_tui.diagnosis.remedies.missing_api_remedies import (
     derive_permission,
 )
 from bevel_tui.diagnosis.remedies.missing_file_remedies import derive_file, derive_file_access, derive_full_volume
+from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.remedy import Basis, Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: codes for connections that a component refused
@@ -31,7 +32,11 @@ _CONNECTIONS = frozenset({"FAB-ORDERER", "POD-CONNECT"})
 
 
 def _has_general_remedy(finding: Finding) -> bool:
-    return has_advice(get_advice(finding), CONNECT, NO_REMEDY)
+    return finding.advice.basis is Basis.GENERAL
+
+
+def _is_repair(command: ShellCommand | None) -> bool:
+    return command is not None and command.effect != "reads"
 
 
 def _derive_unreachable(quotation: QuotedMessage) -> Remedy | None:
@@ -82,16 +87,16 @@ _WEBHOOK = "calling webhook"
 
 
 def derive_remedies(cluster: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
-    """Yield the findings, replacing generic remedies with specific ones derived from the cluster's objects."""
+    """Yield the findings, with the remedies that can be derived from the cluster's objects."""
     for finding in findings:
-        can_be_refined = finding.code in _CODES and not has_advice(get_advice(finding), KEEP_IDENTITY)
+        can_be_refined = finding.code in _CODES and not finding.advice.includes(KEEP_IDENTITY)
         remedy = _derive_remedy(cluster, finding) if can_be_refined else None
         if remedy is not None:
-            repairs = find_effect(finding.command) != "reads" and find_effect(remedy.command) == "reads"
+            repairs = _is_repair(finding.advice.command) and not _is_repair(remedy.command)
             is_wrong_disk = finding.code == "PVC-FULL"  # the full disk is not the claim that the command expands
-            command = finding.command if repairs and not is_wrong_disk else remedy.command or finding.command
-            yield replace_remedy(finding, remedy.text, command)
-        elif has_advice(get_advice(finding), CHART_VALUES):
+            command = finding.advice.command if repairs and not is_wrong_disk else None
+            yield propose_remedy(finding, make_remedy(remedy, command), Basis.OBJECTS)
+        elif finding.advice.includes(CHART_VALUES):
             yield _add_origin_of_values(cluster, finding)
         else:
             yield finding
@@ -116,9 +121,9 @@ def _add_origin_of_values(cluster: ClusterSnapshot, finding: Finding) -> Finding
     quotation = QuotedMessage(cluster, finding, finding.facts.quotation, find_reporting_pod(cluster, finding))
     if not quotation.network:
         return finding
-    command = finding.command if find_effect(finding.command) != "reads" else quotation.settings.command
+    command = None if _is_repair(finding.advice.command) else quotation.settings.command
     fields = (
         " These settings come from `pods` in the preset: `images`, `resources`, or as a last resort `roles.ROLE.values`. "
         "Change them there, then deploy again."
     )
-    return replace_remedy(finding, get_advice(finding) + fields, command)
+    return propose_remedy(finding, make_remedy(finding.advice + fields, command))

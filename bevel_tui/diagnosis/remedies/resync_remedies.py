@@ -5,13 +5,13 @@ Discarding the node's data is only suggested if another node has a copy of the l
 
 from __future__ import annotations
 
-from bevel_tui.diagnosis.finding import bevel_tui_command, kubectl
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.records.commands import bevel_tui_command, kubectl
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import NetworkFacts
-from bevel_tui.records.text.shell import in_context
 
 _KEEP_VOLUME = (
     "Do not delete the volume, because bevel-tui found no other node from which this one could safely sync the ledger. "
@@ -20,12 +20,12 @@ _KEEP_VOLUME = (
 _PRIVATE_DATA = "Private data that no other peer stores will be lost."
 
 
-def advise_on_corrupt_data(network: NetworkFacts, health: Health, path_pod: PathPod, state: NodeState) -> str:
+def advise_on_corrupt_data(network: NetworkFacts, health: Health, path_pod: PathPod, state: NodeState) -> Remedy:
     """Return the steps to resync a node, one per line, or a warning to keep its volume if resyncing is not safe."""
     claims = list_claim_names(path_pod.pod)
     source = _find_source(network, health, state)
     if source is None or not claims:
-        return _KEEP_VOLUME
+        return Remedy(_KEEP_VOLUME)
     namespace = state.node.namespace
     steps = [
         kubectl(namespace, f"delete pvc {' '.join(claims)} --wait=false"),
@@ -36,8 +36,10 @@ def advise_on_corrupt_data(network: NetworkFacts, health: Health, path_pod: Path
         steps.append(bevel_tui_command(network.name))
     if state.node.role == "peer":
         introduction += f" {_PRIVATE_DATA}"
-    lines = (f"{introduction} Take a snapshot of the volumes first if you can, then run:", *steps)
-    return in_context("\n".join(lines), path_pod.cluster.context or state.cluster)
+    remedy = Remedy(f"{introduction} Take a snapshot of the volumes first if you can, then run:")
+    for step in steps:
+        remedy = remedy + "\n" + step
+    return remedy
 
 
 def _find_source(network: NetworkFacts, health: Health, state: NodeState) -> NodeState | None:

@@ -6,7 +6,7 @@ To add a rule, add its function to a list here, along with one fixture that trig
 from __future__ import annotations
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.finding import Pending, Rule, WideRule, mask_finding
+from bevel_tui.diagnosis.finding import Pending, Rule, WideRule, finish_finding
 from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes
 from bevel_tui.diagnosis.rules import (
     api_access,
@@ -144,7 +144,7 @@ def apply_rules(snapshot: ClusterSnapshot, pending: Pending = frozenset()) -> tu
 
     Deployments use this to show findings without linking them to their root causes.
     """
-    return tuple(map(mask_finding, collect_findings(snapshot, pending)))
+    return tuple(map(finish_finding, collect_findings(snapshot, pending)))
 
 
 def collect_findings(snapshot: ClusterSnapshot, pending: Pending) -> tuple[Finding, ...]:

@@ -8,9 +8,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, kubectl, locate_cluster
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, locate_cluster
 from bevel_tui.diagnosis.preflight.access import RENEW_CERTIFICATE, TRUST_SERVER, describe_same_cluster
 from bevel_tui.locations import find_local_kubeconfig
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
@@ -91,7 +92,7 @@ def report_missing_access(cluster: ClusterSnapshot) -> Iterator[Finding]:
     kubeconfig = find_local_kubeconfig(cluster.context) if code == "API-DOWN" else None
     if kubeconfig:
         remedy = f"Start the clusters on this machine with `bevel-tui deploy {kubeconfig.parent.name} --local`."
-    command = "kubectl config get-contexts" if code == "CTX-MISSING" else kubectl(None, "version")
+    command = kubectl(None, "config get-contexts" if code == "CTX-MISSING" else "version")
     evidence = (access.message, f"server {access.server}" if access.server else "")
     cause = cause.format(name=name)
     remedy = remedy.format(name=name, message=access.message)

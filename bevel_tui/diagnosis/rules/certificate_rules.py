@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from bevel_tui.diagnosis.certificate_list import SOON, expiry, find_certificate_rules, find_namespace_owner, format_day
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, bevel_tui_command, kubectl, locate, may_be_created
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, locate, may_be_created
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy, is_known_error
@@ -17,8 +17,10 @@ from bevel_tui.diagnosis.object_fields import age, is_missing
 from bevel_tui.diagnosis.rules.dependencies import parse_key
 from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice
 from bevel_tui.records.certificate import Certificate
+from bevel_tui.records.commands import bevel_tui_command, kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import KubeEvent, KubeObject
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot
 
 #: how long a new route's Secret may be missing before it is reported
@@ -73,7 +75,7 @@ def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> 
         if age(snapshot, route.created_at) < _MISSING_SECRET_GRACE_SECONDS:
             continue
         cause = f"{kind} {route.name} needs the certificate in Secret {secret}, which does not exist"
-        remedy = "Reinstall the release that creates it."
+        remedy: str | Remedy = "Reinstall the release that creates it."
         arguments = "get secrets"
         issuing_error = _find_issuing_error(snapshot, namespace, secret)
         if issuing_error:

@@ -5,15 +5,17 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, abbreviate, kubectl, locate, locate_cluster
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, abbreviate, locate, locate_cluster
 from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
 from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, extract_core_message
 from bevel_tui.diagnosis.object_fields import age, list_objects, list_stopped_name_servers
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, Finding, Severity
 from bevel_tui.records.objects import JsonView, KubeObject, ObjectCondition, ObjectReference, Workload
+from bevel_tui.records.remedy import Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 WEBHOOK_KINDS = ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration")
@@ -74,23 +76,22 @@ def _quote_condition(condition: ObjectCondition) -> str:
 def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], condition_type: str) -> Finding:
     first, *others = nodes
     condition = first.condition(condition_type)
-    code, state, remedy = _NODE_PROBLEMS[condition_type]
+    code, state, advice = _NODE_PROBLEMS[condition_type]
     cause = f"Node {first.name} is {state}"
-    command = kubectl(None, f"describe node {first.name}")
+    remedy = make_remedy(advice, kubectl(None, f"describe node {first.name}"))
     if others:
         cause = f"{len(nodes)} nodes are {state}: {abbreviate([node.name for node in nodes], 5)}"
     if condition_type == "Ready" and condition.message:
         explanation = explain("node", condition.message, first)
         cause += f". On {first.name}, {explanation.cause}" if others else f": {explanation.cause}"
         remedy = explanation.remedy
-        command = explanation.command
     if condition.reason == "NoRouteCreated":  # [kubernetes: cloud-provider/controllers/route]
-        remedy = "Check the cloud provider's quota for routes, and that the cloud controller may edit the route table."
+        advice = "Check the cloud provider's quota for routes, and that the cloud controller may edit the route table."
+        remedy = Remedy(advice, remedy.command)
     return locate(snapshot, "Node", first).report(
         code,
         f"{cause}.",
         remedy,
-        command=command,
         evidence=(_quote_condition(condition),),
         blames=[f"Node//{node.name}" for node in others],
     )
@@ -127,8 +128,10 @@ def report_unapproved_certificates(snapshot: ClusterSnapshot, pending: Pending) 
         "NODE-CERT",
         f"{len(requests)} certificate requests from kubelets are waiting for approval, the oldest for {oldest:.0f} s: "
         f"{', '.join(names[:5])} cannot use the API server without a certificate.",
-        "Check that the requests come from your machines, then approve each request: kubectl --context CONTEXT certificate approve NAME. "
-        "Then find out why the automatic approver is not running. The approver is kube-controller-manager or the controller for your cloud or distribution.",
+        Remedy("Check that the requests come from your machines, then approve each request: ")
+        + kubectl(None, "certificate approve NAME")
+        + ". Then find out why the automatic approver is not running. "
+        "The approver is kube-controller-manager or the controller for your cloud or distribution.",
         command=kubectl(None, "get certificatesigningrequests"),
         evidence=[f"{request.name}: {request.spec.text('username')}" for request in requests[:5]],
         blames=[f"Node//{node_name}" for node_name in names[1:]],
@@ -183,7 +186,7 @@ _DELETION_CONDITIONS = (
 _API = LazyRegex(r"(?P<group>[a-z0-9-]+(?:\.[a-z0-9-]+)+)/(?P<version>v\d\w*)")
 
 
-def _explain_blocked_deletion(kind: str, message: str, space: str) -> tuple[str, str, str]:
+def _explain_blocked_deletion(kind: str, message: str, space: str) -> tuple[str, str | Remedy, str]:
     """Return the cause, remedy and kubectl arguments for a condition that blocks the deletion of a namespace."""
     api = _API.search(message) if kind in _DELETION_CONDITIONS[:2] else None
     if api:
@@ -194,7 +197,7 @@ def _explain_blocked_deletion(kind: str, message: str, space: str) -> tuple[str,
             f"get apiservice {service} -o yaml",
         )
     if kind in _DELETION_CONDITIONS[:2]:
-        remedy = "Fix the APIServices that are unavailable."
+        remedy: str | Remedy = "Fix the APIServices that are unavailable."
         return "the API server cannot list all its APIs", remedy, "get apiservices"
     state = "are waiting for their controllers"
     remedy = (

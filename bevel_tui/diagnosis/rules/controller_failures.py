@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, kubectl, locate
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, locate
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_EVENT
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -20,9 +20,11 @@ from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import events_about, quote, read_logs
 from bevel_tui.diagnosis.relations.awaited_controllers import list_actors
 from bevel_tui.diagnosis.rules.missing_objects import MISSING_ACCOUNT
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.external_dns_annotations import announced
 from bevel_tui.records.objects import KubeObject, Pod
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: provisioners name a volume after its claim's UID, and name their helper pods after the volume
@@ -44,7 +46,7 @@ def report_controllers_without_pods(snapshot: ClusterSnapshot, pending: Pending)
         if snapshot.covers(workload.namespace) or workload.ready_replicas or not failure.is_true:
             continue
         message = failure.message or failure.reason
-        remedy: str = find_remedy(message) or UNKNOWN_EVENT
+        remedy: str | Remedy = find_remedy(message) or UNKNOWN_EVENT
         account = MISSING_ACCOUNT.search(message)
         if account:
             remedy = f"Create ServiceAccount {account['name']} in namespace {workload.namespace}, as described in the component's installation guide."

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.finding import Pending, end_sentence, kubectl, locate
+from bevel_tui.diagnosis.finding import Pending, end_sentence, locate
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN, compose_advice, load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -33,9 +33,11 @@ from bevel_tui.diagnosis.relations.network_presence import is_run_active
 from bevel_tui.diagnosis.relations.rollouts import is_newly_ready, is_replaced
 from bevel_tui.diagnosis.rules.fallback_rules import HANDLED_EVENT_REASONS
 from bevel_tui.platforms.common.pod_policy import NODE_ROLE, find_purpose
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import ContainerState, ContainerStatus, KubeEvent, Pod
 from bevel_tui.records.pods import RESOURCE_FIELDS
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, object_key
 from bevel_tui.records.text.quantities import number
 
@@ -191,7 +193,7 @@ def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
     )
 
 
-def _explain_crash(exit_code: int, lines: Sequence[str], warning: str) -> tuple[str, str]:
+def _explain_crash(exit_code: int, lines: Sequence[str], warning: str) -> tuple[str, str | Remedy]:
     """Return the reason and the remedy for a crash.
 
     If the log contains no error, the reason starts with the pod's warning event and the signal that killed the
@@ -213,7 +215,7 @@ def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerSta
     ended = _find_last_termination(status)
     limit = _find_memory_limit(pod, container)
     reason = "it exceeded its memory limit"
-    remedy = (
+    remedy: str | Remedy = (
         f"Raise the memory limit: set {describe_limit_field(pod, container, 'memory')} in the preset, then deploy again. "
         "A limit that you set with kubectl lasts only until the next upgrade of the release."
     )
@@ -231,7 +233,7 @@ def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerSta
     command = kubectl(pod.namespace, arguments or f"describe pod {pod.name}")
     if arguments and not pod.is_ready and workload_of(snapshot, pod, "Pod")[0] == "StatefulSet":
         # A StatefulSet does not roll out a change while its pod is failing.
-        command += f" && {kubectl(pod.namespace, f'delete pod {pod.name}')}"
+        command = command.and_then(kubectl(pod.namespace, f"delete pod {pod.name}"))
     return locate(snapshot, "Pod", pod).report(
         "POD-OOM",
         f"Container {container} was killed because {reason}.",
@@ -340,7 +342,9 @@ def _report_probe_kill(snapshot: ClusterSnapshot, pod: Pod, kill: re.Match[str])
     )
 
 
-def _explain_probe_failure(snapshot: ClusterSnapshot, pod: Pod, failure: str) -> tuple[str, str, tuple[str, ...]]:
+def _explain_probe_failure(
+    snapshot: ClusterSnapshot, pod: Pod, failure: str
+) -> tuple[str, str | Remedy, tuple[str, ...]]:
     """Look in a pod's logs for the reason behind a failed probe.
 
     Return a sentence to append to the cause, a remedy, and the relevant log lines. Each of them can be empty.
@@ -373,7 +377,7 @@ def _explain_wrong_address(failure: str, log: list[str]) -> tuple[str, str, tupl
     return None
 
 
-def _advise_on_probe(failure: str, error: str, *, has_error: bool) -> str:
+def _advise_on_probe(failure: str, error: str, *, has_error: bool) -> str | Remedy:
     # a server that failed to start properly does not serve the path yet
     meaning = None if has_error and _WRONG_PATH.search(failure) else find_meaning("probe", failure)
     known_remedy = meaning[0].remedy if meaning else find_remedy(error)
@@ -440,7 +444,7 @@ def _report_failing_probe(snapshot: ClusterSnapshot, pod: Pod, unready_for: floa
         return
     result = _extract_probe_result(failures[0])
     details, remedy, errors = _explain_probe_failure(snapshot, pod, failures[0])
-    general_remedy = (
+    general_remedy: str | Remedy = (
         "Check the container's log, and compare the probe's port, path or command with the container's settings."
     )
     if errors or is_error(result):

@@ -35,6 +35,7 @@ from bevel_tui.records.objects import (
     Pod,
     Workload,
 )
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: the codes that this module reports. `diagnose` drops these findings if other findings explain them
@@ -114,7 +115,7 @@ def _report_warning_events(snapshot: ClusterSnapshot) -> Iterator[Finding]:
 
 
 def _report_cluster_message(
-    code: str, item: ClusterItem, subject: str, reason: str, message: str, remedy: str = ""
+    code: str, item: ClusterItem, subject: str, reason: str, message: str, remedy: str | Remedy = ""
 ) -> Finding:
     """Create a finding whose cause consists of `subject` followed by the cluster's own message."""
     message = message or reason
@@ -237,7 +238,7 @@ def _list_route_errors(snapshot: ClusterSnapshot, kind: str, route: KubeObject) 
 
 
 def _report_condition(item: ClusterItem, condition: ObjectCondition) -> Finding:
-    remedy: str = find_remedy(condition.message) or UNKNOWN_EVENT
+    remedy: str | Remedy = find_remedy(condition.message) or UNKNOWN_EVENT
     if item.kind == "Node":
         remedy = "Move the node's pods to other nodes (kubectl drain), then repair or replace the machine."
     elif condition.type == "FileSystemResizePending":
@@ -278,9 +279,7 @@ def _report_gated_pod(snapshot: ClusterSnapshot, pod: Pod, ready: ObjectConditio
         if "/" in gate.type and not gate.is_true and gate.message:
             cause += f" Its controller reports: {extract_core_message(gate.message)}."
     evidence = (f"{ready.reason}: {ready.message}",)
-    return locate(snapshot, "Pod", pod).report(
-        problem.code, cause, problem.remedy, command=problem.command, evidence=evidence
-    )
+    return locate(snapshot, "Pod", pod).report(problem.code, cause, problem.remedy, evidence=evidence)
 
 
 def _report_rejected_pod(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Finding]:

@@ -5,10 +5,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.finding import Pending, has_no_remedy, kubectl, locate
+from bevel_tui.diagnosis.finding import Pending, has_no_remedy, locate
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message, find_meaning
 from bevel_tui.diagnosis.object_fields import identify_object, quote
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import KubeObject, ObjectReference
 from bevel_tui.records.snapshot import ClusterSnapshot

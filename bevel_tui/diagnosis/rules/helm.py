@@ -4,16 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.command_effects import find_effect
-from bevel_tui.diagnosis.finding import (
-    ClusterItem,
-    Pending,
-    abbreviate,
-    advise_rollback,
-    bevel_tui_command,
-    kubectl,
-    locate,
-)
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, abbreviate, advise_rollback, locate
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
@@ -35,8 +26,10 @@ from bevel_tui.diagnosis.relations.network_presence import (
 from bevel_tui.diagnosis.rules.dependencies import list_missing, locate_release
 from bevel_tui.diagnosis.rules.not_yet_created import find_lost_organizations, find_organizations_with_keys, is_gone
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl, parse_command
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
 from bevel_tui.records.text.enumerations import join_names
 
@@ -64,7 +57,7 @@ def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Itera
     """Report releases that are stuck in a pending state (HELM-PENDING) or have failed (HELM-FAILED)."""
     for release in snapshot.releases:
         item = ClusterItem(snapshot.cluster, "Release", release.namespace, release.name)
-        helm = f"helm --kube-context CONTEXT -n {release.namespace}"
+        history = ShellCommand("helm", ("history", release.name), release.namespace)
         if release.status in _PENDING:
             since = age(snapshot, release.modified)
             if since < _INTERRUPTED_AFTER_SECONDS:
@@ -73,14 +66,14 @@ def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Itera
                 "HELM-PENDING",
                 f"Release {release.name} has been {release.status} for {since / 60:.0f} minutes.",
                 "Deploy again to repair the release." if release.network else _REPAIR_WITH_HELM,
-                command=bevel_tui_command(release.network) if release.network else f"{helm} history {release.name}",
+                command=bevel_tui_command(release.network) if release.network else history,
                 evidence=(f"revision {release.revision}",),
             )
         elif release.status == "failed":
-            yield _report_failed_release(item, release, f"{helm} status {release.name}")
+            yield _report_failed_release(item, release)
 
 
-def _report_failed_release(item: ClusterItem, release: ReleaseState, inspect_command: str) -> Finding:
+def _report_failed_release(item: ClusterItem, release: ReleaseState) -> Finding:
     """Report HELM-FAILED, using Helm's description of the release as the cause.
 
     Deploying again repairs the release. If there are no other findings, the failure was transient.
@@ -94,25 +87,25 @@ def _report_failed_release(item: ClusterItem, release: ReleaseState, inspect_com
         explanation.code,
         f"Release {release.name} has failed" + (f": {explanation.cause}." if explanation.cause else "."),
         explanation.remedy if release.network else explanation.remedy + f" {_REPAIR_WITH_HELM}",
-        command=_choose_repair(release, explanation.command) or inspect_command,
+        command=_choose_repair(release, explanation.remedy.command),
         evidence=(f"revision {release.revision}", release.description),
         blames=(f"{m['kind'] or 'Job'}/{m['space'] or release.namespace}/{m['name'] or m['job']}" for m in awaited),
     )
 
 
-def _choose_repair(release: ReleaseState, command: str) -> str:
+def _choose_repair(release: ReleaseState, command: ShellCommand | None) -> ShellCommand:
     """Return the command to suggest for a failed release.
 
     If `command` modifies the cluster, a deploy command is appended to it. If there is no `command` and the failure was
     transient, the result is just the deploy command.
     """
     if _CONFLICT.search(release.description):
-        command = f"({advise_rollback(release.name, release.namespace, release.revision)[1]})"
-    if release.network and find_effect(command) == "changes":
-        return f"{command} && {bevel_tui_command(release.network)}"
+        command = build_rollback(release.name, release.namespace, release.revision)
+    if release.network and command and command.effect == "changes":
+        return command.and_then(bevel_tui_command(release.network))
     if release.network and not command and _TRANSIENT_FAILURE.search(release.description):
         return bevel_tui_command(release.network)
-    return command
+    return command or ShellCommand("helm", ("status", release.name), release.namespace)
 
 
 def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
@@ -181,9 +174,9 @@ def _report_missing_steps(
         command = RESTORE_COMMAND
     elif vanished:
         remedy += f" If {join_names(vanished, 'or')} was in use, restore the backup first."
-        command = bevel_tui_command(network.name, "plan --diff ")
+        command = bevel_tui_command(network.name, "plan --diff")
     elif has_stopped:  # the deployment may be refused, and the plan explains why
-        command = bevel_tui_command(network.name, "plan --diff ")
+        command = bevel_tui_command(network.name, "plan --diff")
     return locate_release(missing[0]).report(
         "HELM-MISSING",
         f"{len(missing)} of {len(list_planned_releases(network, cluster))} releases in network {network.name} are not installed in "
@@ -220,7 +213,7 @@ def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckRes
         code,
         cause,
         refusal.remedy or NO_REMEDY,
-        command=build_unblocking_command(snapshot, refusal),
+        command=build_unblocking_command(refusal),
         evidence=refusal.evidence,
         severity="error",
         # the details identify the affected keys or volumes
@@ -255,7 +248,7 @@ def report_failed_run(snapshot: Snapshot) -> Iterator[Finding]:
                 "RUN-FAILED",
                 f"The last deployment of network {network.name} failed at {result.target}: {result.summary}.",
                 result.remedy or "Correct the cause, then deploy again. The deployment resumes where it stopped.",
-                command=result.command or bevel_tui_command(network.name),
+                command=parse_command(result.command) or bevel_tui_command(network.name),
                 evidence=result.evidence,
             )
 
@@ -334,17 +327,16 @@ def _list_deleted_objects(cluster: ClusterSnapshot, step: SnapshotStep) -> list[
 def _report_incomplete_release(
     network: str, release: ReleaseState, first: ClusterItem, *others: ClusterItem
 ) -> Finding:
-    remedy = _RECREATE
-    command = bevel_tui_command(network)
+    remedy = Remedy(_RECREATE, bevel_tui_command(network))
     if release.network is None:  # a deployment does not repair releases that another tool installed
-        remedy, command = advise_rollback(release.name, release.namespace, release.revision)
+        remedy = advise_rollback(release.name, release.namespace, release.revision)
     cause = f"{first.kind} {first.name} is missing, although its release {release.name} is installed."
     if len(others) == 1:
         cause += " 1 more object from this release is missing."
     elif others:
         cause += f" {len(others)} more objects from this release are missing."
     evidence = (abbreviate([f"{item.kind} {item.name}" for item in others], 8),)
-    return first.report("HELM-GONE", cause, remedy, command=command, evidence=evidence)
+    return first.report("HELM-GONE", cause, remedy, evidence=evidence)
 
 
 #: how long after a release's Jobs complete their results may still be absent from the snapshot

@@ -10,8 +10,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, locate
-from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, compose_advice, has_advice, load_advice
+from bevel_tui.diagnosis.finding import Pending, locate
+from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, compose_advice, load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, find_meaning, report_message
 from bevel_tui.diagnosis.object_fields import (
@@ -22,9 +22,10 @@ from bevel_tui.diagnosis.object_fields import (
     list_waiting_containers,
     quote,
 )
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import ContainerStatus, KubeEvent, Pod
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.remedy import Explanation, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: a ledger node's version, such as 2.5.4 or v23.4
@@ -57,7 +58,7 @@ def _report_unusable_image(snapshot: ClusterSnapshot, pod: Pod, container: Conta
     image = repr(quote(_get_image(pod, container)))
     reason = container.waiting.reason
     problem = f"the image {image} is not on its node, and its imagePullPolicy is Never"
-    remedy = "Load the image onto the node, or change imagePullPolicy from Never to IfNotPresent."
+    remedy: str | Remedy = "Load the image onto the node, or change imagePullPolicy from Never to IfNotPresent."
     if reason == "InvalidImageName":
         problem = f"the container runtime rejects the image {image}"
         remedy = compose_advice(
@@ -96,7 +97,7 @@ def _report_failed_pull(snapshot: ClusterSnapshot, pod: Pod, container: Containe
     message = _choose_pull_message(texts, image)
     explanation, paraphrase = _explain_pull(message, pod, image)
     if explanation.code == "POD-IMG-NOTFOUND":
-        explanation = replace(explanation, remedy=_advise_on_missing_image(image))
+        explanation = explanation.advise(_advise_on_missing_image(image))
     elif explanation.code == "POD-IMG-AUTH":
         explanation = _explain_login(snapshot, pod, explanation, message)
         paraphrase = (
@@ -111,7 +112,6 @@ def _report_failed_pull(snapshot: ClusterSnapshot, pod: Pod, container: Containe
         explanation.remedy,
         severity="warning" if explanation.code == "POD-IMG-TIMEOUT" and waited < _TRANSIENT_SECONDS else "error",
         evidence=tuple(dict.fromkeys(quote(text) for text in texts if text))[-3:],
-        command=explanation.command or None,
         terminal=explanation.is_final and has_retried,
         facts=Facts(problem=f"The image {quote(image)} cannot be pulled because {paraphrase}." if paraphrase else ""),
     )
@@ -131,7 +131,7 @@ def _choose_pull_message(texts: Sequence[str], image: str) -> str:
     return next((text for text in reasons if find_meaning("pull", text)), latest_error)
 
 
-def _explain_pull(message: str, pod: Pod, image: str) -> tuple[Problem, str]:
+def _explain_pull(message: str, pod: Pod, image: str) -> tuple[Explanation, str]:
     """Return the problem behind a failed pull, and a short version of its cause.
 
     The short version omits the registry's message, which is already in the evidence. It is empty if the message is not
@@ -145,27 +145,29 @@ def _explain_pull(message: str, pod: Pod, image: str) -> tuple[Problem, str]:
         cause = f"the node reports an error ({cause})" if _has_reason(message) else "the registry did not send it"
     response = _ERROR_RESPONSE.search(message) if explanation.code == "POD-IMG-TIMEOUT" else None
     if response:
-        explanation = replace(explanation, remedy=_advise_on_response(response))
+        explanation = explanation.advise(_advise_on_response(response))
     cause = re.sub(r'(?:Failed to pull|Back-off pulling) image "IMAGE": (?:ErrImagePull: )?', "", cause)
     return replace(explanation, cause=cause), explain_pull(quotes=False).cause if is_known else ""
 
 
-def _explain_login(snapshot: ClusterSnapshot, pod: Pod, denial: Problem, message: str) -> Problem:
+def _explain_login(snapshot: ClusterSnapshot, pod: Pod, denial: Explanation, message: str) -> Explanation:
     """Refine an access denied problem based on the pod's image pull Secrets."""
-    advice = denial.remedy  # an `Advice`, which tracks the shared remedies that it includes
-    if has_advice(advice, load_advice("unblock-node"), NO_REMEDY):
+    advice = denial.remedy
+    if advice.includes(load_advice("unblock-node"), NO_REMEDY):
         return denial
     secrets = ", ".join(_find_missing_pull_secrets(snapshot, pod))
     if secrets:
         return replace(
             denial,
             cause=f"{denial.cause}, and the pod's pull Secret {secrets} does not exist",
-            remedy=f"Set `registry` in the preset and deploy again to create the Secret, or create {secrets} yourself.",
-            command=kubectl(pod.namespace, "get secrets --field-selector type=kubernetes.io/dockerconfigjson"),
+            remedy=Remedy(
+                f"Set `registry` in the preset and deploy again to create the Secret, or create {secrets} yourself.",
+                kubectl(pod.namespace, "get secrets --field-selector type=kubernetes.io/dockerconfigjson"),
+            ),
         )
     pull_secrets = pod.spec.parts("imagePullSecrets")
     if pull_secrets:
-        return replace(denial, remedy=_advise_on_rejected_login(pull_secrets[0].text("name"), message))
+        return denial.advise(_advise_on_rejected_login(pull_secrets[0].text("name"), message))
     return denial
 
 

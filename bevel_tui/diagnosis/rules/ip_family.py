@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, locate_cluster
+from bevel_tui.diagnosis.finding import Pending, locate_cluster
 from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.preflight.facts import read_snapshot
 from bevel_tui.diagnosis.preflight.ip_family import check_ip_family
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot
 

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, bevel_tui_command
+from bevel_tui.diagnosis.finding import ClusterItem
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.object_fields import list_stopped_name_servers
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.rules.cluster_rules import report_name_server
 from bevel_tui.diagnosis.rules.network_policies import list_policies_blocking_dns
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 

@@ -5,15 +5,17 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, kubectl, locate
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, locate
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN
 from bevel_tui.diagnosis.logs.log_lines import select_error_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import age, identify_object, list_job_pods, quote
 from bevel_tui.diagnosis.rules.failing_containers import report_memory_kill
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import Pod, Workload
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 _REASONS = {
@@ -37,11 +39,11 @@ def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> Finding:
     log = select_error_lines(_read_last_log(snapshot, job, pods))
     last_error = quote(find_main_error(log))
     cause = f"Job {job.name} failed: {_REASONS.get(reason, reason)}."
-    remedy: str = find_remedy(last_error) or UNKNOWN
+    remedy: str | Remedy = find_remedy(last_error) or UNKNOWN
     memory_kill = _find_memory_kill(snapshot, pods)
     if memory_kill:
         cause = f"{cause} {memory_kill.cause}"
-        remedy = memory_kill.remedy
+        remedy = memory_kill.advice
     elif reason == "DeadlineExceeded" and not log:
         remedy = "Check the namespace's events to see whether the Job's pod started. If it only needed more time, raise activeDeadlineSeconds."
     elif not log and not pods:

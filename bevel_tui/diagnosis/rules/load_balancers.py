@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from functools import partial
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.finding import Pending, kubectl, locate
+from bevel_tui.diagnosis.finding import Pending, locate
 from bevel_tui.diagnosis.messages.kubernetes_messages import report_message
 from bevel_tui.diagnosis.object_fields import (
     age,
@@ -28,6 +28,7 @@ from bevel_tui.diagnosis.preflight.load_balancer import (
 )
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program
 from bevel_tui.records.checks import SERVICE_TYPE_FACT
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot

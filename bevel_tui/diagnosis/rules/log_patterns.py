@@ -11,8 +11,8 @@ import re
 from collections.abc import Iterator
 from functools import cache
 
-from bevel_tui.diagnosis.finding import Pending, extend_cause, kubectl, locate
-from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, Advice
+from bevel_tui.diagnosis.finding import Pending, extend_cause, locate
+from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import (
@@ -25,8 +25,8 @@ from bevel_tui.diagnosis.logs.log_lines import (
     without_survived_problems,
 )
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_local_connection
+from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.main_error import quote_details
-from bevel_tui.diagnosis.messages.quoted_message import Remedy
 from bevel_tui.diagnosis.messages.rejection_reasons import find_rejection
 from bevel_tui.diagnosis.object_fields import age, quote, read_log
 from bevel_tui.diagnosis.relations.rollouts import is_rolling_out, is_transient_connection_code
@@ -35,9 +35,11 @@ from bevel_tui.diagnosis.rules.network_policies import list_policies_blocking_dn
 from bevel_tui.diagnosis.rules.stalled_containers import OVERDUE
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
 from bevel_tui.platforms.registry import log_patterns
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import ContainerStatus, Pod
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: how long a container must be running but not ready before its log is evaluated
@@ -62,7 +64,7 @@ def list_log_entries() -> tuple[Entry, ...]:
             match=(pattern.pattern.pattern,),
             code=pattern.problem.code,
             cause=pattern.problem.cause,
-            remedy=Advice(pattern.problem.remedy),
+            remedy=Remedy(pattern.problem.remedy),
             is_final=pattern.problem.is_final,
             reasons=pattern.reasons,
         )
@@ -180,19 +182,20 @@ def _report_log_match(
     quotation, details = _quote_log(read_log(snapshot, pod, container.name), match)
     # kubectl rejects --previous during a container's first run
     arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.flag("lastState") else "")
-    remedy, repair = advise_on_full_disk(snapshot, pod) if entry.code == "PVC-FULL" else Remedy(entry.remedy)
+    remedy = advise_on_full_disk(snapshot, pod) if entry.code == "PVC-FULL" else entry.remedy
     evidence = [line]
     rejection = find_rejection(snapshot, pod, entry)
     if rejection:
         quotation = quote(rejection.cause)
         details = f"The log of {rejection.places[0]} gives the reason: {quotation}"
-        remedy = rejection.remedy or NO_REMEDY + f" Check the other entries in the log of {rejection.places[0]}."
+        remedy = Remedy(rejection.remedy) or find_remedy(rejection.cause)
+        remedy = remedy or NO_REMEDY + f" Check the other entries in the log of {rejection.places[0]}."
         evidence += rejection.evidence
     finding = locate(snapshot, "Pod", pod).report(
         entry.code,
         problem,
         remedy,
-        command=repair or kubectl(pod.namespace, arguments),
+        command=remedy.command or kubectl(pod.namespace, arguments),
         evidence=evidence,
         terminal=entry.is_final,
         blames=_list_blamed_objects(snapshot, pod, entry.code, target),

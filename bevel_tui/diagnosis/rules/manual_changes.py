@@ -8,12 +8,14 @@ suspect.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from functools import reduce
 from itertools import chain
 from typing import Literal
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, advise_rollback, kubectl
+from bevel_tui.diagnosis.finding import ClusterItem, Pending
 from bevel_tui.diagnosis.object_fields import list_mounted_objects, workload_of
 from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
+from bevel_tui.records.commands import ShellCommand, build_rollback, kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.kubernetes.changed_objects import (
@@ -78,8 +80,8 @@ def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
     )
 
 
-def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> str:
-    """Return a one-line shell command that undoes a change, with CONTEXT as a placeholder.
+def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> ShellCommand:
+    """Return the command that undoes a change.
 
     For a policy that is not part of a release, the command only shows the policy, because somebody else owns it.
     """
@@ -89,10 +91,10 @@ def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> st
     pods = find_consuming_pods(snapshot, change) or _find_stuck_pods(snapshot, change)
     if pods:
         commands.append(kubectl(change.namespace, f"delete pod {' '.join(pods)}"))
-    return " && ".join(f"({command})" if " || " in command and len(commands) > 1 else command for command in commands)
+    return reduce(ShellCommand.and_then, commands)
 
 
-def _list_helm_commands(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
+def _list_helm_commands(snapshot: ClusterSnapshot, change: ChangedObject) -> list[ShellCommand]:
     """Return the commands that roll back a release, preceded by patches for its changed objects.
 
     The patches must come first, because Helm applies the whole release and fails on any object with a changed port.
@@ -101,14 +103,14 @@ def _list_helm_commands(snapshot: ClusterSnapshot, change: ChangedObject) -> lis
     siblings = [one for one in snapshot.changed if (one.namespace, one.release) == (namespace, change.release)]
     changes = [change, *(sibling for sibling in siblings if sibling is not change and _needs_helm(sibling))]
     patches = [_build_patch_command(patched) for patched in changes if patched.undo]
-    return [*patches, advise_rollback(change.release, namespace, change.revision)[1]]
+    return [*patches, build_rollback(change.release, namespace, change.revision)]
 
 
 def _needs_helm(change: ChangedObject) -> bool:
     return not change.undo or not all(field.endswith(ADDED) for field in change.fields)
 
 
-def _build_patch_command(change: ChangedObject) -> str:
+def _build_patch_command(change: ChangedObject) -> ShellCommand:
     return kubectl(change.namespace, f"patch {change.kind.lower()} {change.name} --type=json -p {quoted(change.undo)}")
 
 

@@ -12,10 +12,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import takewhile
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, locate, may_be_created
+from bevel_tui.diagnosis.finding import Pending, locate, may_be_created
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, is_bare_timeout, report_message
-from bevel_tui.diagnosis.messages.quoted_message import Remedy
 from bevel_tui.diagnosis.object_fields import (
     age,
     events_about,
@@ -24,10 +23,10 @@ from bevel_tui.diagnosis.object_fields import (
     list_waiting_containers,
     split_key,
 )
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.gateways.external_dns_annotations import advise_credentials
 from bevel_tui.records.objects import KubeEvent, Pod
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.remedy import Explanation, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, object_key
 from bevel_tui.records.text.shell import quoted
 
@@ -71,7 +70,7 @@ def _advise_on_credentials(snapshot: ClusterSnapshot, pod: Pod, kind: str, secre
     return Remedy(
         "No release creates this Secret, and backups do not contain it. Create it from a file that contains the credential and is "
         "named after the Secret's key.",
-        advise_credentials(snapshot.context or snapshot.cluster, pod.namespace or "", secret, key),
+        kubectl(pod.namespace, f"create secret generic {quoted(secret)} --from-file={quoted(key or 'FILE')}"),
     )
 
 
@@ -88,27 +87,26 @@ def _report_configuration_error(
         severity="warning" if waits else "error",
         evidence=(message,),
         blames=blames,
-        command=problem.command or None,
         terminal=not waits and waited >= LAG and not _TRANSIENT_ERROR.search(message),
     )
 
 
-def _explain_configuration_error(snapshot: ClusterSnapshot, pod: Pod, message: str) -> tuple[Problem, list[str]]:
+def _explain_configuration_error(snapshot: ClusterSnapshot, pod: Pod, message: str) -> tuple[Explanation, list[str]]:
     """Return the problem that a container creation error describes, and the key of any missing or incomplete object."""
     missing = _MISSING.search(message)
     if missing:
         kind = _KINDS[missing["kind"].lower()]
         name = missing["name"]
-        remedy = _DEPLOY_CREATOR if snapshot.covers(pod.namespace) else _CHECK_INSTALLATION_GUIDE
+        advice = _DEPLOY_CREATOR if snapshot.covers(pod.namespace) else _CHECK_INSTALLATION_GUIDE
         command = kubectl(pod.namespace, f"get {kind.lower()}")
-        remedy, command = _advise_on_credentials(snapshot, pod, kind, name) or (remedy, command)
+        remedy = _advise_on_credentials(snapshot, pod, kind, name) or Remedy(advice, command)
         code = "VLT-TOKEN" if name == "roottoken" else "POD-CFG"
-        problem = Problem(f"{kind} {name} does not exist", remedy, code=code, command=command)
+        problem = Explanation(f"{kind} {name} does not exist", remedy, code=code)
     elif key := _KEY.search(message):
         kind = key["kind"]
         name = key["ref"].rpartition("/")[2]
-        remedy = f"Check its keys: {kubectl(pod.namespace, f'describe {kind.lower()} {quoted(name)}')}"
-        problem = Problem(f"{kind} {name} has no key {key['key']}", remedy, code="POD-CFG")
+        remedy = Remedy("Check its keys: ") + kubectl(pod.namespace, f"describe {kind.lower()} {quoted(name)}")
+        problem = Explanation(f"{kind} {name} has no key {key['key']}", remedy, code="POD-CFG")
     else:
         return replace(explain("create", message, pod), code="POD-CFG"), []
     return problem, [object_key(kind, pod.namespace, name)]
@@ -235,18 +233,16 @@ def report_missing_volume_sources(snapshot: ClusterSnapshot, pending: Pending) -
         for (kind, name), message in _find_missing_sources(snapshot, pod).items():
             waits = may_be_created(pending, kind, name, pod.namespace)
             cause = f"Pod {pod.name} is waiting for {kind} {name}, which does not exist"
-            remedy = f"Find out which release creates it: {kubectl(pod.namespace, f'get {kind.lower()}')}"
-            command = None
+            remedy = Remedy("Find out which release creates it: ") + kubectl(pod.namespace, f"get {kind.lower()}")
             if waits:
                 cause = f"{cause} yet"
-                remedy = "No action is needed. A step in this run will create it."
+                remedy = Remedy("No action is needed. A step in this run will create it.")
             elif credentials := _advise_on_credentials(snapshot, pod, kind, name):
-                remedy, command = credentials
+                remedy = credentials
             yield locate(snapshot, "Pod", pod).report(
                 "POD-MOUNT",
                 f"{cause}.",
                 remedy,
-                command=command,
                 severity="info" if waits else "warning",
                 evidence=(message,),
                 blames=(object_key(kind, pod.namespace, name),),

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, kubectl, locate
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, locate
 from bevel_tui.platforms.common.monitoring.monitoring_chart import NAME, RELEASE
+from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeObject, matches_selector
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -53,7 +54,7 @@ def report_missing_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iter
                 "MON-MISSING",
                 "This release has no ServiceMonitor, because it was installed before the cluster's Prometheus operator.",
                 f"Uninstall release {RELEASE} with Helm (it holds no data). Then deploy the preset again.",
-                command=f"helm --kube-context CONTEXT -n {release.namespace} status {RELEASE}",
+                command=ShellCommand("helm", ("status", RELEASE), release.namespace),
             )
 
 

@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from itertools import chain
 
-from bevel_tui.diagnosis.finding import Pending, abbreviate, kubectl, locate
+from bevel_tui.diagnosis.finding import Pending, abbreviate, locate
 from bevel_tui.diagnosis.object_fields import find_selecting_service, find_service_pods
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import NAMESPACE_LABEL, JsonView, KubeObject, KubeService, Pod, matches_selector
 from bevel_tui.records.snapshot import ClusterSnapshot

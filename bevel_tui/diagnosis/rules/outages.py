@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
 
-from bevel_tui.diagnosis.finding import ClusterItem, bevel_tui_command, kubectl
+from bevel_tui.diagnosis.finding import ClusterItem
 from bevel_tui.diagnosis.health import joined_chain
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, join_node_names
@@ -25,7 +25,9 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
@@ -160,7 +162,13 @@ def _locate_pod(state: NodeState) -> ClusterItem:
 
 
 def _report_at(
-    state: NodeState, code: str, name: str, clause: str, remedy: str, command: str | None, evidence: Iterable[str]
+    state: NodeState,
+    code: str,
+    name: str,
+    clause: str,
+    remedy: str,
+    command: ShellCommand | None,
+    evidence: Iterable[str],
 ) -> Finding:
     """Create a finding about a ledger node or a whole network, located in the cluster and namespace of `state`."""
     ledger = ClusterItem(state.cluster, "Ledger", state.node.namespace, name)
@@ -198,7 +206,7 @@ def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> Finding:
     problem_lines = _list_logged_problems(snapshot, state)[-3:]
     command = kubectl(state.node.namespace, f"logs {state.pod} --all-containers")
     cause = f"Node {describe_failures([state])}, so it receives no requests."
-    remedy = ""
+    remedy = Remedy()
     if problem_lines:
         message = quote(extract_message(problem_lines[-1]))
         cause = f"{cause} Its log shows: {message}"
@@ -424,7 +432,7 @@ def _report_outage(network: NetworkFacts, health: Health) -> Finding:
     return finding.model_copy(update={"blames": blames})
 
 
-def _advise_on_outage(network: NetworkFacts, health: Health, place: NodeState) -> tuple[str, str | None]:
+def _advise_on_outage(network: NetworkFacts, health: Health, place: NodeState) -> tuple[str, ShellCommand | None]:
     if health.failed_nodes:
         return "Get these nodes running again. Check their events and logs for the cause.", None
     if health.unknown_voters and health.has_grown_rounds:

@@ -7,14 +7,7 @@ from fnmatch import fnmatch
 from functools import partial
 
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, may_be_lost_behind_gateway, read_check_facts
-from bevel_tui.diagnosis.finding import (
-    ClusterItem,
-    advise_rollback,
-    bevel_tui_command,
-    extend_cause,
-    kubectl,
-    replace_remedy,
-)
+from bevel_tui.diagnosis.finding import ClusterItem, advise_rollback, extend_cause, propose_remedy
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNOWN
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -31,7 +24,9 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channels, select_majority_ledger
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl, parse_command
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot, object_key
 
 #: finding codes by check ID. `lb-address` is omitted, because a Service rule reports that problem
@@ -142,6 +137,7 @@ def _report_failures(snapshot: Snapshot, code: str, subject: ClusterItem, result
     finding = _report_results(snapshot, code, subject, [first, *results[1:]]).model_copy(update={"trace": first.trace})
     if first.trace is None or not first.trace.cause:
         return _refine_remedy(snapshot, finding, first)
+    finding = propose_remedy(finding, finding.advice, Basis.TRACE)
     return finding.model_copy(update={"cause": first.trace.cause, "evidence": (finding.cause, *finding.evidence)})
 
 
@@ -157,7 +153,7 @@ def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results
     names = tuple(dict.fromkeys(result.target for result in results))
     cause = _describe_failure(first, subject, len(names))
     more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"] if len(names) > 1 else []
-    remedy = first.remedy or NO_REMEDY + " Check the logs of the components involved."
+    remedy = Remedy(first.remedy or "") or NO_REMEDY + " Check the logs of the components involved."
     last_lines = _read_last_lines(snapshot, subject) if code in _STALLED_CODES else ()
     if last_lines:
         sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
@@ -168,7 +164,7 @@ def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results
         code,
         cause,
         remedy,
-        command=first.command,
+        command=parse_command(first.command),
         evidence=(*first.evidence, *more, *last_lines),
         severity=None if any(result.status == "failed" for result in results) else "warning",
         blames=_list_blames(subject),
@@ -189,18 +185,18 @@ def _describe_failure(result: CheckResult, subject: ClusterItem, name_count: int
 def _refine_remedy(snapshot: Snapshot, finding: Finding, result: CheckResult) -> Finding:
     """Refine the finding for a failed check, using the cluster's objects and the results of other checks."""
     if result.code == "protocol-backend" and finding.facts.http_status == _GATEWAY_TIMEOUT:
-        return replace_remedy(extend_cause(finding, "The gateway timed out."), _CHECK_BACKEND)
+        return propose_remedy(extend_cause(finding, "The gateway timed out."), _CHECK_BACKEND, Basis.MESSAGE)
     filters = _read_record_filters(snapshot, finding.cluster) if finding.code == "DNS-RECORD" else ""
     if filters:
         remedy = "If these options prevent external-dns from creating the record, remove them."
         finding = extend_cause(finding, f"external-dns is running with {filters}.")
-        return replace_remedy(finding, f"{remedy} Otherwise: {finding.remedy}")
+        return propose_remedy(finding, f"{remedy} Otherwise: " + finding.advice, Basis.OBJECTS)
     restoration = _advise_on_changed_route(snapshot, result) if result.code in _CHANGED_ROUTE_ERRORS else None
     if restoration:
-        return replace_remedy(finding, *restoration)
+        return propose_remedy(finding, restoration, Basis.OBJECTS)
     if finding.code in CONNECTED and is_timed_out(finding) and _has_passed_elsewhere(snapshot, result):
         finding = extend_cause(finding, "Other hosts behind the gateway are responding.")
-        return replace_remedy(finding, _CHECK_BACKEND, kubectl(None, "get pods -A -o wide"))
+        return propose_remedy(finding, Remedy(_CHECK_BACKEND, kubectl(None, "get pods -A -o wide")), Basis.RELATED)
     return finding
 
 
@@ -247,7 +243,7 @@ def _read_record_filters(snapshot: Snapshot, cluster_name: str) -> str:
     return ""
 
 
-def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted: bool) -> tuple[str, str]:
+def _explain_last_lines(lines: tuple[str, ...], check_remedy: Remedy, *, is_halted: bool) -> tuple[str, Remedy]:
     """Return a sentence that summarizes the log of a node with a stalled ledger, and the matching remedy."""
     # Besu logs its reason for rejecting a block at INFO level, followed by the consequences
     failures = list(filter(is_failure, lines))[:_MAX_QUOTED_FAILURES]
@@ -262,7 +258,7 @@ def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted:
         return f"The node could not find its key at startup: {new_key}", KEEP_IDENTITY
     late_round = next(filter(_LATE_ROUND.search, lines), None)
     if late_round:
-        return f"The node reports: {late_round}", f"{check_remedy} {_RESET_ROUNDS}"
+        return f"The node reports: {late_round}", check_remedy + f" {_RESET_ROUNDS}"
     # a node that is missing votes keeps logging consensus attempts
     is_other_wait = is_halted and not any(map(_CONSENSUS.search, lines))
     return f"The node's log ends with: {'; '.join(lines[-3:])}", UNKNOWN if is_other_wait else check_remedy
@@ -348,7 +344,7 @@ def _list_blames(subject: ClusterItem) -> tuple[str, ...]:
     return (subject.key,) if subject.kind in {"Host", "Service"} else ()
 
 
-def _advise_on_changed_route(snapshot: Snapshot, result: CheckResult) -> tuple[str, str] | None:
+def _advise_on_changed_route(snapshot: Snapshot, result: CheckResult) -> Remedy | None:
     """Return the remedy and command that restore the route for the address that a check tested.
 
     The command reapplies the current revision of the route's release.
@@ -441,7 +437,12 @@ def _locate_ledger_node(node: LedgerMetrics) -> ClusterItem:
 
 
 def _report_node(
-    code: str, node: LedgerMetrics, clause: str, remedy: str, evidence: Iterable[str], command: str | None = None
+    code: str,
+    node: LedgerMetrics,
+    clause: str,
+    remedy: str,
+    evidence: Iterable[str],
+    command: ShellCommand | None = None,
 ) -> Finding:
     cause = f"Node {node.organization}/{node.node} {clause}."
     return _locate_ledger_node(node).report(code, cause, remedy, command=command, evidence=evidence)
@@ -451,7 +452,7 @@ def _report_missing_peers(nodes: list[LedgerMetrics]) -> Iterator[Finding]:
     remedy = "Review the check results for the node's p2p address and its peers' addresses."
     for node in nodes:
         if node.peers == 0 and len(nodes) > 1:
-            command = bevel_tui_command(node.network, "check ")
+            command = bevel_tui_command(node.network, "check")
             evidence = [f"peers 0, height {node.height}"]
             yield _report_node("LEDGER-PEERS", node, "has no peers", remedy, evidence, command)
 

@@ -11,9 +11,9 @@ from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from itertools import product
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import Pending, end_sentence, extend_cause, kubectl, locate
+from bevel_tui.diagnosis.finding import Pending, end_sentence, extend_cause, locate
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
-from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, UNKNOWN, has_advice, list_placeholders
+from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, UNKNOWN
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, explain_response_flags
@@ -43,8 +43,10 @@ from bevel_tui.diagnosis.relations.rollouts import SETTLED, is_newly_ready, is_s
 from bevel_tui.diagnosis.rules.failing_containers import has_failed_last_run
 from bevel_tui.diagnosis.rules.log_patterns import list_objects_behind
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import Pod
+from bevel_tui.records.remedy import Remedy, list_placeholders
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: substrate: client/informant/src/display.rs
@@ -222,7 +224,7 @@ def _report_logged_problems(snapshot: ClusterSnapshot, pod: Pod, complaints: dic
     remedy = find_remedy(message) or UNKNOWN
     if all(map(is_single_warning, complaints[container])):  # there is no way to tell which of the warnings matters
         others = describe_single_warnings(complaints[container], message)
-        remedy = UNKNOWN if has_advice(remedy, INSTRUCTION) else remedy
+        remedy = UNKNOWN if remedy.includes(INSTRUCTION) else remedy
     if other_containers:
         others = f" Container {other_containers[0]} reports: {quote(find_main_error(complaints[other_containers[0]]))}"
     quotation = f"{end_sentence(message)}{others}" if others else message
@@ -275,11 +277,11 @@ def _report_known_line(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, i
         "host": groups.get("other", ""),
         **groups,
     }
-    remedy: str = entry.remedy.fill(**placeholders)
+    remedy = entry.remedy.fill(**placeholders)
     command = kubectl(None, (entry.command or "-n {ns} logs {pod} --tail=100").format(**placeholders))
     if entry.code == "PVC-FULL":
-        remedy, resize = advise_on_full_disk(snapshot, pod)
-        command = resize or command
+        remedy = advise_on_full_disk(snapshot, pod)
+        command = remedy.command or command
     quotation, remedy = _explain_line(known, remedy)
     problem = f"{introduction}{entry.cause.format(**placeholders)}."
     finding = locate(snapshot, "Pod", pod).report(
@@ -308,12 +310,12 @@ def _list_blames(snapshot: ClusterSnapshot, pod: Pod, code: str, host: str) -> I
     return [f"Host//{host}"] if host else []
 
 
-def _explain_line(known: _KnownLine, remedy: str) -> tuple[str, str]:
+def _explain_line(known: _KnownLine, remedy: Remedy) -> tuple[str, Remedy]:
     """Return the log excerpt to quote for a known line, and the remedy, refined using the rest of the log."""
     entry, line, log = known
     if entry.is_shared:  # if the log shows another known problem, the loss of the leader is just a symptom of it
         other = _find_known_line(tuple(other_line for other_line in log if not _is_about(entry.code, other_line)))
-        if other and not list_placeholders(other.entry.remedy):
+        if other and not list_placeholders(other.entry.remedy.text):
             remedy = other.entry.remedy
     if entry.code == "LEDGER-FINAL":  # the block numbers only show the symptom
         error = quote(find_main_error(list(filter(is_problem_line, log))))

@@ -13,7 +13,7 @@ from dataclasses import replace
 from itertools import combinations
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, locate
+from bevel_tui.diagnosis.finding import Pending, locate
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import extract_message, is_failure, split_count
@@ -27,9 +27,10 @@ from bevel_tui.diagnosis.relations.autoscaling import (
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program, find_stopped_component, list_mentions
 from bevel_tui.diagnosis.rules.missing_objects import MISSING_CLAIM
 from bevel_tui.diagnosis.rules.storage import needs_missing_class
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding, Severity
 from bevel_tui.records.objects import JsonView, KubeObject, ObjectCondition, Pod
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.remedy import Explanation, Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: how many seconds a pod can normally be Unschedulable (kubernetes-sigs/cli-utils, kstatus: ScheduleWindow)
@@ -103,7 +104,7 @@ def _report_unschedulable_pod(snapshot: ClusterSnapshot, pod: Pod, message: str,
         scaling = _find_logged_refusal(snapshot, pod)
     is_final = waited >= WINDOW and compute_remaining_wait(scaling, waited, snapshot.now) <= 0
     cause = problem.cause
-    remedy = problem.remedy
+    remedy: str | Remedy = problem.remedy
     needs_no_node = _VOLUME_AFFINITY.search(message) and _find_volume_conflict(snapshot, pod)
     severity: Severity = "warning"
     if scaling.kind == "adds":
@@ -117,13 +118,15 @@ def _report_unschedulable_pod(snapshot: ClusterSnapshot, pod: Pod, message: str,
         remedy,
         severity="error" if is_final else severity,
         evidence=(message, f"pending for {waited:.0f} s", scaling.message),
-        command=problem.command or None,
+        command=problem.remedy.command,
         blames=blames,
         terminal=is_final,
     )
 
 
-def _explain_scheduler_message(snapshot: ClusterSnapshot, pod: Pod, message: str) -> tuple[Problem, tuple[str, ...]]:
+def _explain_scheduler_message(
+    snapshot: ClusterSnapshot, pod: Pod, message: str
+) -> tuple[Explanation, tuple[str, ...]]:
     """Return the problem that the scheduler's message describes, and the keys of the nodes to blame.
 
     The problem includes details from the cluster that the message omits.
@@ -132,7 +135,7 @@ def _explain_scheduler_message(snapshot: ClusterSnapshot, pod: Pod, message: str
     is_partial = len(reasons) > 1  # each reason applies only to some of the nodes
     problem = explain("schedule", ", ".join(reasons) or message, pod, quotes=not is_partial)
     cause = problem.cause
-    remedy = problem.remedy
+    remedy: str | Remedy = problem.remedy
     blames: tuple[str, ...] = ()
     if problem.code == "POD-SCHED-TAINT":
         cause, remedy = _explain_taints(snapshot, problem, is_partial=is_partial)
@@ -143,17 +146,18 @@ def _explain_scheduler_message(snapshot: ClusterSnapshot, pod: Pod, message: str
             cause, remedy = unusable_place
         elif "taint" in message:  # the volume's own node may be the one with the taint
             blames = _blame_impaired_nodes(snapshot)
-    problem = _add_node_facts(snapshot, pod, replace(problem, cause=cause, remedy=remedy), message)
+    problem = _add_node_facts(snapshot, pod, replace(problem.advise(remedy), cause=cause), message)
     if is_partial:
         advice = " If the pod is meant for one of the other nodes, fix the problem reported for that node instead."
         problem = replace(problem, cause=f"{problem.cause} ({', '.join(reasons)})", remedy=problem.remedy + advice)
     return problem, blames
 
 
-def _add_node_facts(snapshot: ClusterSnapshot, pod: Pod, problem: Problem, message: str) -> Problem:
+def _add_node_facts(snapshot: ClusterSnapshot, pod: Pod, problem: Explanation, message: str) -> Explanation:
     if problem.code == "POD-SCHED-CORDON":
         cordoned = " ".join(node.name for node in snapshot.of("Node") if node.spec.flag("unschedulable"))
-        return replace(problem, command=kubectl(None, f"describe nodes {cordoned}" if cordoned else "get nodes"))
+        command = kubectl(None, f"describe nodes {cordoned}" if cordoned else "get nodes")
+        return replace(problem, remedy=make_remedy(problem.remedy, command))
     if problem.code == "POD-SCHED-AFFINITY" and _SELECTOR.search(message):
         return replace(problem, cause=problem.cause + _describe_missing_labels(snapshot, pod))
     if problem.code in _RESOURCE_CODES and _SELECTOR.search(message):
@@ -245,7 +249,7 @@ def _find_logged_refusal(snapshot: ClusterSnapshot, pod: Pod) -> AutoscalerRespo
     return AutoscalerResponse("none")
 
 
-def _add_autoscaler_refusal(problem: Problem, refusal: str, message: str) -> tuple[str, str]:
+def _add_autoscaler_refusal(problem: Explanation, refusal: str, message: str) -> tuple[str, str | Remedy]:
     """Return the cause and remedy for a pod for which the autoscaler declined to add a node.
 
     `refusal` is the autoscaler's message, and `message` is the scheduler's.
@@ -260,7 +264,7 @@ def _add_autoscaler_refusal(problem: Problem, refusal: str, message: str) -> tup
         )
     reason = extract_core_message(_REFUSAL.sub(r"\g<remark>", refusal))
     if _INSUFFICIENT.search(reason) and _SELECTOR.search(message) and not _INSUFFICIENT.search(message):
-        remedy = _DECLARE_RESOURCES
+        remedy: str | Remedy = _DECLARE_RESOURCES
     elif label := _UNKNOWN_LABEL.search(reason):
         remedy = f"Correct the label {label[1]} in the pod's node selector (placement.node_selector), or add it to a NodePool."
     else:
@@ -317,7 +321,7 @@ def _blame_impaired_nodes(snapshot: ClusterSnapshot) -> tuple[str, ...]:
     return tuple(f"Node//{node}" for nodes in _list_impaired_nodes(snapshot).values() for node in nodes)
 
 
-def _explain_taints(snapshot: ClusterSnapshot, problem: Problem, *, is_partial: bool) -> tuple[str, str]:
+def _explain_taints(snapshot: ClusterSnapshot, problem: Explanation, *, is_partial: bool) -> tuple[str, str | Remedy]:
     """Return a cause and remedy that list the nodes' taints, which the scheduler omits since Kubernetes 1.34.
 
     If a taint results from a node's state, the remedy is to repair the node instead of tolerating the taint.

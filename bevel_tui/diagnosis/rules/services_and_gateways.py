@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from itertools import combinations
 from math import inf
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, end_sentence, kubectl, locate, may_be_created
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, end_sentence, locate, may_be_created
 from bevel_tui.diagnosis.object_fields import (
     age,
     events_about,
@@ -29,6 +29,7 @@ from bevel_tui.diagnosis.relations.network_presence import list_observed_steps
 from bevel_tui.diagnosis.relations.rollouts import is_rolling_out
 from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services, parse_key
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.gateways.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES

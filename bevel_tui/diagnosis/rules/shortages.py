@@ -9,12 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import ClusterItem, abbreviate, kubectl
+from bevel_tui.diagnosis.finding import ClusterItem, abbreviate
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_all_path_pods
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.rules.failing_containers import describe_limit_field
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.measurements import MachineState, ResourceUsage, VolumeSpace
 from bevel_tui.records.objects import ContainerSpec, KubeObject
@@ -132,13 +133,13 @@ def _report_machine(pods: list[PathPod]) -> Iterator[Finding]:
 def _report_full_volumes(path_pod: PathPod) -> Iterator[Finding]:
     for claim, space in list_volumes(path_pod).items():
         if space is not None and space.is_full:
-            remedy, resize = advise_on_full_disk(path_pod.cluster, path_pod.pod)
+            remedy = advise_on_full_disk(path_pod.cluster, path_pod.pod)
             free = f"{space.available / 2**20:.0f} of {space.capacity / 2**20:.0f} MiB are free"
             yield path_pod.item.report(
                 "PVC-FULL",
                 f"Volume {claim}, used by {path_pod.name}, is full.",
                 remedy,
-                command=resize or kubectl(path_pod.pod.namespace, f"describe pvc {claim}"),
+                command=remedy.command or kubectl(path_pod.pod.namespace, f"describe pvc {claim}"),
                 evidence=[free if space.has_free_inodes else "no inodes are free"],
                 facts=_NAMES_NODE,
             )

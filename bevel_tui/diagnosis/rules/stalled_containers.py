@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, locate
+from bevel_tui.diagnosis.finding import Pending, locate
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import (
@@ -19,6 +19,7 @@ from bevel_tui.diagnosis.logs.log_lines import (
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import age, quote, read_log
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot

@@ -8,11 +8,10 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, locate, may_be_created
+from bevel_tui.diagnosis.finding import Pending, locate, may_be_created, propose_remedy
 from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import report_message
-from bevel_tui.diagnosis.messages.quoted_message import Remedy
 from bevel_tui.diagnosis.object_fields import (
     age,
     events_about,
@@ -29,8 +28,10 @@ from bevel_tui.diagnosis.preflight.storage import (
     find_default_class,
 )
 from bevel_tui.diagnosis.relations.awaited_controllers import AwaitedProgram, find_program
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeObject, ObjectReference, Pod
+from bevel_tui.records.remedy import Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.quantities import number
 
@@ -143,8 +144,8 @@ def report_unprovisioned_claims(snapshot: ClusterSnapshot, pending: Pending) -> 
         elif _has_driver_error(snapshot, claim, messages):
             effect = f"No volume can be created for the claim {claim.name}"
             finding = report_message("provision", snapshot, claim, messages[-1], effect, evidence=messages[-2:])
-            command = finding.command or kubectl(claim.namespace, f"describe pvc {claim.name}")
-            yield finding.model_copy(update={"command": command})
+            command = finding.advice.command or kubectl(claim.namespace, f"describe pvc {claim.name}")
+            yield propose_remedy(finding, make_remedy(finding.advice, command))
 
 
 def _report_missing_volume(snapshot: ClusterSnapshot, claim: KubeObject) -> Iterator[Finding]:
@@ -252,7 +253,7 @@ def advise_on_full_disk(snapshot: ClusterSnapshot, pod: Pod) -> Remedy:
     spec = KubeObject(snapshot.find(_CLAIM, pod.namespace, used[0]) if len(used) == 1 else None).spec
     storage_class = snapshot.find("StorageClass", None, spec.text("storageClassName"))
     size = number(spec.value("resources", "requests", "storage"))
-    command = ""
+    command = None
     if size and storage_class and storage_class.flag("allowVolumeExpansion"):
         patch = f'{{"spec":{{"resources":{{"requests":{{"storage":"{size * 2 / 2**20:.0f}Mi"}}}}}}}}'
         command = kubectl(pod.namespace, f"patch pvc {used[0]} -p '{patch}'")
@@ -263,7 +264,7 @@ def advise_on_full_disk(snapshot: ClusterSnapshot, pod: Pod) -> Remedy:
             "allowVolumeExpansion, raise `pods.volume` or `pods.database_volume` in the preset, and deploy again. "
             "Otherwise, free up space on the disk behind the volume. Do not delete the node's data."
         )
-    return Remedy(load_advice("check-full-volume"), command)
+    return make_remedy(load_advice("check-full-volume"), command)
 
 
 def _list_unexpandable_classes(snapshot: ClusterSnapshot, pod: Pod) -> list[str]:

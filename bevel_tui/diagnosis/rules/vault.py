@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from urllib.parse import urlsplit
 
 from bevel_tui.diagnosis.finding import ClusterItem, Pending
+from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -65,7 +66,7 @@ def report_vault_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
             code,
             cause.format(address=vault.address),
             remedy,
-            command=f"curl -sS {vault.address}/v1/sys/health",
+            command=ShellCommand("curl", ("-sS", f"{vault.address}/v1/sys/health")),
             evidence=(vault.message,),
             severity="error" if vault.state in {"sealed", "uninitialised"} else "warning",
         )

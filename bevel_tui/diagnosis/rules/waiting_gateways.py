@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.finding import kubectl, locate
+from bevel_tui.diagnosis.finding import locate
 from bevel_tui.diagnosis.object_fields import find_service_pods, has_address, read_logs, selects
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeService, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot

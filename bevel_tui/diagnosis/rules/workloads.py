@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, locate
+from bevel_tui.diagnosis.finding import Pending, locate
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.knowledge.files import expand_pattern
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -30,9 +30,10 @@ from bevel_tui.diagnosis.object_fields import (
 )
 from bevel_tui.diagnosis.relations.awaited_controllers import find_stopped_component
 from bevel_tui.diagnosis.rules.cluster_rules import WEBHOOK_KINDS, has_no_ready_endpoint
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeEvent, KubeObject, ObjectReference, Pod, Workload
-from bevel_tui.records.problem import Problem
+from bevel_tui.records.remedy import Explanation, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: how long a StatefulSet's pod can be unready before the StatefulSet counts as stuck
@@ -185,7 +186,7 @@ def _report_rejection(
         f"{kind} {obj.name} cannot create its pods: {why}.",
         remedy,
         evidence=(quote(message), *quotas),
-        command=kubectl(item.namespace, explanation.command),
+        command=explanation.remedy.command,
         terminal=refusal.code != "WL-CREATE",
         blames=(identify_object(*config) for config in _find_webhook_configs(snapshot, message)),
     )
@@ -231,7 +232,7 @@ _FAILED_CALLS = {
 }
 
 
-def explain_failed_call(message: str, hook: str) -> Problem:
+def explain_failed_call(message: str, hook: str) -> Explanation:
     """Explain why the API server could not call a webhook.
 
     The reason is an untrusted certificate, a timeout, an invalid response, or no response at all. Only the last one
@@ -240,16 +241,18 @@ def explain_failed_call(message: str, hook: str) -> Problem:
     reason = extract_core_message(_CALL.sub("", message))
     for words, (code, cause, remedy) in _FAILED_CALLS.items():
         if re.search(words, message):
-            return Problem(cause.format(hook=hook, reason=reason), remedy, code=code)
+            return Explanation(cause.format(hook=hook, reason=reason), make_remedy(remedy), code=code)
     if not re.search(expand_pattern("<<no-response>>"), reason):
-        remedy = find_remedy(message) or NO_REMEDY + " The webhook's log may contain more details."
-        return Problem(f"the call to webhook {hook} failed: {reason}", remedy, code="WL-CREATE")
+        advice = find_remedy(message) or NO_REMEDY + " The webhook's log may contain more details."
+        return Explanation(f"the call to webhook {hook} failed: {reason}", advice, code="WL-CREATE")
     remedy = "Start its pods. If they are ready, check the port of its Service. If its software was uninstalled, delete the webhook configuration."
     if "No agent available" in message:
         remedy = "The API server reaches pods through Konnectivity, which has no running agent. Check the konnectivity-agent pods in kube-system."
     elif not re.search(r"no endpoints|connection refused|not found", message):
         remedy = "Check that its pods are ready, and that the control plane can connect to them. In an overlay network, they may need hostNetwork: true."
-    return Problem(f"webhook {hook} is not responding: {extract_core_message(message)}", remedy, code="WH-DOWN")
+    return Explanation(
+        f"webhook {hook} is not responding: {extract_core_message(message)}", make_remedy(remedy), code="WH-DOWN"
+    )
 
 
 def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:

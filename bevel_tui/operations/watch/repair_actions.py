@@ -6,10 +6,10 @@ Each repair is shown with its equivalent command and must be confirmed by the us
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.kube.job_copies import CONTROLLER_LABELS
-from bevel_tui.diagnosis.finding import bevel_tui_command
+from bevel_tui.diagnosis.finding import find_access
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.diagnosis.refused_deployments import explain_refusal, list_deploy_refusals
@@ -25,10 +25,11 @@ from bevel_tui.plan.observed.release_records import SECRET_PREFIX
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.actions import Action
 from bevel_tui.records.argocd import get_argocd_application
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl
 from bevel_tui.records.kubernetes.changed_objects import DELETED
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, ReleaseState, Snapshot, object_key
-from bevel_tui.records.text.shell import helm, kubectl, quoted
+from bevel_tui.records.text.shell import quoted
 
 #: a jq filter that removes the selector and the controller's labels, because the API server only accepts those it
 #: generated itself
@@ -76,9 +77,12 @@ class _SelectedObject:
     def context(self) -> str:
         return self.cluster.context or self.cluster.cluster
 
-    def _make_action(self, **fields: object) -> Action:
+    def _make_action(self, command: ShellCommand, **fields: object) -> Action:
         place = {"cluster": self.cluster.cluster, "context": self.context, "namespace": self.namespace}
-        return Action.model_validate({**place, "kubeconfig": self.cluster.kubeconfig or None, **fields})
+        action = Action.model_validate(
+            {**place, "kubeconfig": self.cluster.kubeconfig or None, "command": "", **fields}
+        )
+        return action.with_command(command.bind(find_access(self.snapshot, self.cluster.cluster, self.kubeconfig)))
 
     def _qualify(self, name: str) -> str:
         """Return a name with its organization, or else with its cluster, because releases often share a name."""
@@ -92,20 +96,18 @@ class _SelectedObject:
         """Offer to rerun the checks. They change nothing, but still require confirmation."""
         for network in self.snapshot.networks:
             if self.kind in _CHECKED_KINDS and self.cluster.cluster in network.clusters:
-                yield Action(
+                yield self._make_action(
                     kind="rerun-checks",
                     title=f"Run the checks for network {network.name} again?",
                     effect="bevel-tui retests DNS names, gateways and nodes without making changes.",
-                    command=_format_command("check", network.name, self.kubeconfig),
-                    cluster=self.cluster.cluster,
-                    context=self.context,
+                    command=bevel_tui_command(network.name, "check"),
+                    namespace=None,
+                    kubeconfig=None,
                     name=network.name,
                     network=network.name,
                 )
 
     def offer_restarts(self) -> Iterator[Action]:
-        tool = kubectl(self.context, kubeconfig=self.cluster.kubeconfig or self.kubeconfig)
-        base = f"{tool} -n {quoted(str(self.namespace))}"
         obj = self.cluster.find(self.kind, self.namespace, self.name)
         if obj is None:
             return
@@ -115,18 +117,19 @@ class _SelectedObject:
                 title=f"Restart pod {self._qualify(self.name)}?",
                 subject=self._qualify(self.name),
                 effect="bevel-tui deletes the pod, and its controller creates a new one. Data in memory is lost.",
-                command=f"{base} delete pod {quoted(self.name)}",
+                command=kubectl(self.namespace, f"delete pod {quoted(self.name)}"),
                 name=self.name,
                 uid=obj.uid or None,
             )
         job = obj if self.kind == "Job" else _find_owning_job(self.cluster, obj)
         if job is not None and not get_argocd_application(job):  # Argo CD would report a recreated Job as out of sync
+            recreate = ShellCommand("jq", (quoted(_JQ_FILTER),), pipe=kubectl(self.namespace, "replace --force -f -"))
             yield self._make_action(
                 kind="rerun-job",
                 title=f"Run Job {self._qualify(job.name)} again?",
                 subject=self._qualify(job.name),
                 effect="bevel-tui deletes the Job and its pods, and then recreates the Job.",
-                command=f"{base} get job {quoted(job.name)} -o json | jq '{_JQ_FILTER}' | {base} replace --force -f -",
+                command=replace(kubectl(self.namespace, f"get job {quoted(job.name)} -o json"), pipe=recreate),
                 name=job.name,
                 uid=job.uid or None,
             )
@@ -144,7 +147,7 @@ class _SelectedObject:
                 title=f"Reinstall release {subject}?",
                 subject=subject,
                 effect=_describe_deployment(self.snapshot, network),
-                command=_format_command("deploy", network, self.kubeconfig),
+                command=bevel_tui_command(network),
                 name=release.name,
                 network=network,
             )
@@ -176,17 +179,11 @@ class _SelectedObject:
         return tuple(sorted(pods))
 
     def _reapply(self, release: ReleaseState, revision: int, losses: str, **fields: object) -> Action:
-        """Return an action that has Helm reapply a revision.
-
-        The command retries without --force-conflicts for Helm 3, which does not have that flag and always overwrites
-        other changes.
-        """
-        tool = helm(self.context, kubeconfig=self.cluster.kubeconfig or self.kubeconfig)
-        rollback = f"{tool} -n {quoted(release.namespace)} rollback {quoted(release.name)} {revision}"
+        """Return an action that has Helm reapply a revision."""
         record = self.cluster.find("Secret", self.namespace, f"{SECRET_PREFIX}{release.name}.v{release.revision}")
         return self._make_action(
             effect=f"Helm reapplies the objects from revision {revision}.{losses}",
-            command=f"{rollback} --force-conflicts || {rollback}",
+            command=build_rollback(release.name, release.namespace, revision),
             name=release.name,
             subject=self._qualify(release.name),
             revision=revision,
@@ -247,11 +244,6 @@ def _locate_node(snapshot: Snapshot, action: Action) -> dict[str, object]:
     }
 
 
-def _format_command(words: str, network: str, kubeconfig: str | None) -> str:
-    command = bevel_tui_command(network, words)
-    return f"{command} --kubeconfig {quoted(kubeconfig)}" if kubeconfig else command
-
-
 def offer_deployment(snapshot: Snapshot, cluster: str, namespace: str | None, kubeconfig: str | None) -> list[Action]:
     """Return an action that redeploys the network that owns the namespace.
 
@@ -264,12 +256,12 @@ def offer_deployment(snapshot: Snapshot, cluster: str, namespace: str | None, ku
             kind="retry-release",
             title=f"Deploy network {network.name} again?",
             effect=_describe_deployment(snapshot, network.name),
-            command=_format_command("deploy", network.name, kubeconfig),
+            command="",
             cluster=cluster,
             context=network.clusters[cluster],
             name=network.name,
             network=network.name,
-        )
+        ).with_command(bevel_tui_command(network.name).bind(find_access(snapshot, cluster, kubeconfig)))
         for network in owners or networks
     ]
 

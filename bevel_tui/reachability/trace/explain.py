@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from typing import NamedTuple
 
 from bevel_tui.reachability.trace.hops import find_stop
 from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.commands import CommandAccess, kubectl
 from bevel_tui.records.gateways.node_ports import format_forwarding
+from bevel_tui.records.remedy import Basis, Explanation, Remedy
 from bevel_tui.records.text import address_names
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl
 from bevel_tui.records.trace import LOST, OUTCOME_WORDS, UNCONNECTED, HopAttempt, HopOutcome, PathTrace
 
 _SENDERS = {"here": "from this machine", "forward": "through a port forward", "pod": "from a pod"}
@@ -35,16 +35,8 @@ _FRONT_ADVICE: dict[HopOutcome, str] = {
 }
 
 
-class TraceExplanation(NamedTuple):
-    """A cause with its remedy. An empty field means that the check's own text applies.
-
-    `arguments` are those of a kubectl command in `namespace`.
-    """
-
-    cause: str = ""
-    remedy: str = ""
-    namespace: str = ""
-    arguments: str = ""
+def _explain(cause: str, advice: str, namespace: str = "", arguments: str = "") -> Explanation:
+    return Explanation(cause, Remedy(advice, kubectl(namespace, arguments) if arguments else None, Basis.TRACE))
 
 
 def attach_trace(result: CheckResult, trace: PathTrace, context: str | None) -> CheckResult:
@@ -54,8 +46,9 @@ def attach_trace(result: CheckResult, trace: PathTrace, context: str | None) -> 
     if trace.origin == "here":
         changes["evidence"] = (*result.evidence, *_describe_failed_attempts(trace))
     if explanation.remedy:
-        command = f"{kubectl(context, explanation.namespace or None)} {explanation.arguments}"
-        changes |= {"remedy": explanation.remedy, "command": command if explanation.arguments else None}
+        command = explanation.remedy.command
+        changes["remedy"] = explanation.remedy.text
+        changes["command"] = command and command.bind(CommandAccess(context or "")).render()
     return result.model_copy(update=changes)
 
 
@@ -66,19 +59,19 @@ def _describe_failed_attempts(trace: PathTrace) -> Iterable[str]:
                 yield f"{hop.name}, {_SENDERS[one.sender]}: {one.target} on {one.machine} {OUTCOME_WORDS[one.outcome]}"
 
 
-def explain_trace(trace: PathTrace) -> TraceExplanation:
-    """Return the cause of a traced failure, and its remedy."""
+def explain_trace(trace: PathTrace) -> Explanation:
+    """Return the cause of a traced failure, and its remedy. Where a field is empty, the check's own text applies."""
     stop = find_stop(trace)
     if trace.origin != "here":
         return _explain_pod_lookup(trace) if stop == "dns" else _explain_pod_connection(trace)
     if stop is None and trace.get_hop("address").status == "passed":
         cause = f"A request for {trace.host} failed, but succeeded when it was repeated."
-        return TraceExplanation(
+        return _explain(
             cause, "If this happens again, look for restarting pods, and for a bad target in the load balancer."
         )
     match stop:
         case "dns":
-            return TraceExplanation()  # the DNS checks have already queried each name server
+            return Explanation()  # the DNS checks have already queried each name server
         case "pod":
             return _explain_pod(trace)
         case "service":
@@ -103,10 +96,10 @@ def _join(names: Iterable[str]) -> str:
     return join_names(sorted(set(names)), most=3)
 
 
-def _explain_with_object(cause: str, remedy: str, verb: str, name: str) -> TraceExplanation:
+def _explain_with_object(cause: str, remedy: str, verb: str, name: str) -> Explanation:
     """Add the command that applies `verb` to the object ``namespace/name``, if that is known."""
     namespace, _, short_name = name.partition("/")
-    return TraceExplanation(cause, remedy, namespace, f"{verb} {short_name}" if name else "")
+    return _explain(cause, remedy, namespace, f"{verb} {short_name}" if name else "")
 
 
 def _name_pod(service: str, attempt: HopAttempt) -> str:
@@ -116,7 +109,7 @@ def _name_pod(service: str, attempt: HopAttempt) -> str:
 # ---------------------------------------------------------------- in front of the gateway
 
 
-def _explain_address(trace: PathTrace) -> TraceExplanation:
+def _explain_address(trace: PathTrace) -> Explanation:
     address = trace.get_hop("address")
     failure = f"{address.name} {OUTCOME_WORDS[trace.outcome]}"
     gateway = trace.get_hop("gateway")
@@ -145,12 +138,12 @@ def _explain_address(trace: PathTrace) -> TraceExplanation:
     return _explain_moved_port(trace) or _explain_with_object(cause, remedy, "describe service", trace.facts.gateway)
 
 
-def _explain_error_alone(trace: PathTrace, failure: str) -> TraceExplanation:
+def _explain_error_alone(trace: PathTrace, failure: str) -> Explanation:
     """Explain a failure at the public address when the gateway could not be tested."""
     if trace.get_hop("address").status == "untested":
-        return TraceExplanation()
+        return Explanation()
     if not trace.facts.is_forwarded or trace.outcome not in {*UNCONNECTED, "not-tls", "bad-request"}:
-        return TraceExplanation()
+        return Explanation()
     cause = f"The public address of the gateway in {trace.cluster} is not working: {failure}."
     remedy = f"{_advise_on_front(trace)} If the forwarding is correct, check the gateway's pods."
     return _explain_with_object(cause, remedy, "describe service", trace.facts.gateway)
@@ -177,7 +170,7 @@ def _advise_on_front(trace: PathTrace) -> str:
     return remedy
 
 
-def _explain_moved_port(trace: PathTrace) -> TraceExplanation | None:
+def _explain_moved_port(trace: PathTrace) -> Explanation | None:
     for port, actual in trace.facts.node_ports.items():
         planned = trace.facts.planned_node_ports.get(port, actual)
         if planned != actual:
@@ -187,15 +180,15 @@ def _explain_moved_port(trace: PathTrace) -> TraceExplanation | None:
     return None
 
 
-def _explain_own_node_port(trace: PathTrace, failure: str) -> TraceExplanation:
+def _explain_own_node_port(trace: PathTrace, failure: str) -> Explanation:
     pod = trace.get_hop("pod")
     if pod.status != "passed":
-        return TraceExplanation()
+        return Explanation()
     remedy = "Allow this node port in the machine's firewall and security group, and check that kube-proxy runs there."
     return _explain_with_object(f"{pod.name} responds, but {failure}.", remedy, "describe service", trace.facts.service)
 
 
-def _explain_closed_gateway(trace: PathTrace) -> TraceExplanation | None:
+def _explain_closed_gateway(trace: PathTrace) -> Explanation | None:
     policies = trace.facts.policies_before_gateway
     is_open = trace.get_hop("node-port").has_passed_from("here")
     is_forwarder_down = (
@@ -214,12 +207,12 @@ def _explain_closed_gateway(trace: PathTrace) -> TraceExplanation | None:
     return _explain_with_object(cause, remedy, "describe networkpolicy", policies[0])
 
 
-def _explain_node_port(trace: PathTrace) -> TraceExplanation:
+def _explain_node_port(trace: PathTrace) -> Explanation:
     hop = trace.get_hop("node-port")
     gateway = trace.get_hop("gateway")
     failures = hop.list_failures()
     if gateway.status == "untested" and failures[0].outcome not in UNCONNECTED:
-        return TraceExplanation()
+        return Explanation()
     machines = _join(one.machine for one in failures)
     state = "is ready" if gateway.status == "untested" else "responds in its pod"
     cause = (
@@ -236,20 +229,20 @@ def _explain_node_port(trace: PathTrace) -> TraceExplanation:
         remedy += f" {_CHECK_MTU}"
     if len(trace.facts.failing_node_ports) > 1:
         remedy += f" This applies to node ports {', '.join(map(str, trace.facts.failing_node_ports))}."
-    return TraceExplanation(cause, remedy, "kube-system", "get pods -o wide")
+    return _explain(cause, remedy, "kube-system", "get pods -o wide")
 
 
 # ---------------------------------------------------------------- the gateway and what is behind it
 
 
-def _explain_gateway(trace: PathTrace) -> TraceExplanation:
+def _explain_gateway(trace: PathTrace) -> Explanation:
     gateway = trace.facts.gateway
     failure = trace.get_hop("gateway").list_failures()[0]
     node = trace.get_hop("pod")
     if failure.outcome == "not-ready":
         cause = f"The gateway's Service in {trace.cluster} selects no ready pod."
         remedy = f"Check that the gateway's pods are ready and match {trace.facts.gateway_selector}; `bevel-tui diagnose` shows the reason."
-        return TraceExplanation(cause, remedy, gateway.partition("/")[0], "get pods -o wide")
+        return _explain(cause, remedy, gateway.partition("/")[0], "get pods -o wide")
     if failure.is_serving is False or trace.outcome in UNCONNECTED:
         return _explain_broken_gateway(trace, failure)
     if node.status == "untested" and failure.outcome in LOST:
@@ -261,7 +254,7 @@ def _explain_gateway(trace: PathTrace) -> TraceExplanation:
         )
         return _explain_with_object(cause, remedy, "describe service", trace.facts.service)
     if node.status != "passed" or failure.outcome == "certificate":
-        return TraceExplanation()
+        return Explanation()
     if failure.outcome in LOST:
         return _explain_unreached_node(trace)
     cause = (
@@ -271,7 +264,7 @@ def _explain_gateway(trace: PathTrace) -> TraceExplanation:
     return _explain_with_object(cause, remedy, "logs --tail=50", _name_pod(gateway, failure))
 
 
-def _explain_broken_gateway(trace: PathTrace, failure: HopAttempt) -> TraceExplanation:
+def _explain_broken_gateway(trace: PathTrace, failure: HopAttempt) -> Explanation:
     gateway = trace.facts.gateway
     port = split_target(failure.target)[1]
     cause = f"The gateway's pod on {failure.machine} {OUTCOME_WORDS[failure.outcome]} on port {port}, even for a direct request."
@@ -285,7 +278,7 @@ def _explain_broken_gateway(trace: PathTrace, failure: HopAttempt) -> TraceExpla
     return _explain_with_object(cause, remedy, "logs --tail=50", _name_pod(gateway, failure))
 
 
-def _explain_unreached_node(trace: PathTrace) -> TraceExplanation:
+def _explain_unreached_node(trace: PathTrace) -> Explanation:
     """Explain why a working gateway gets no response from a working node."""
     facts = trace.facts
     node = trace.get_hop("pod")
@@ -302,7 +295,7 @@ def _explain_unreached_node(trace: PathTrace) -> TraceExplanation:
             f"Another pod on {facts.probe_machine} can connect. Check the route's annotations, the gateway's log, and "
             "firewall rules for the gateway's pod. If the gateway uses an outdated pod address or port, restart it."
         )
-        return TraceExplanation(cause, remedy, facts.gateway.partition("/")[0], "get pods -o wide")
+        return _explain(cause, remedy, facts.gateway.partition("/")[0], "get pods -o wide")
     is_lost_locally = facts.probe_machine == machine and node.list_failures("pod")
     remedy = advise_on_pod_network(sources, [machine])
     if machine in sources or is_lost_locally:
@@ -311,10 +304,10 @@ def _explain_unreached_node(trace: PathTrace) -> TraceExplanation:
             "Also check that the node listens on all addresses, and that the route's annotations are unchanged. "
             f"{_STALE_TARGET_PORT}"
         )
-    return TraceExplanation(cause, remedy, facts.service.partition("/")[0], "get pods -o wide")
+    return _explain(cause, remedy, facts.service.partition("/")[0], "get pods -o wide")
 
 
-def _explain_service(trace: PathTrace) -> TraceExplanation:
+def _explain_service(trace: PathTrace) -> Explanation:
     service = trace.facts.service
     node = trace.get_hop("pod")
     failure = trace.get_hop("service").list_failures()[0]
@@ -327,14 +320,14 @@ def _explain_service(trace: PathTrace) -> TraceExplanation:
         cause = f"{node.name} responds on its pod's address, but Service {service} {OUTCOME_WORDS[failure.outcome]}."
         remedy = f"Check the Service's endpoints, and that kube-proxy (or its replacement) runs on {trace.facts.probe_machine}."
         return _explain_with_object(cause, remedy, "describe service", service)
-    return _explain_gateway(trace) if trace.get_hop("gateway").status == "failed" else TraceExplanation()
+    return _explain_gateway(trace) if trace.get_hop("gateway").status == "failed" else Explanation()
 
 
-def _explain_pod(trace: PathTrace) -> TraceExplanation:
+def _explain_pod(trace: PathTrace) -> Explanation:
     node = trace.get_hop("pod")
     failure = node.list_failures()[0]
     if failure.outcome not in LOST or failure.sender != "forward":
-        return TraceExplanation()
+        return Explanation()
     cause = (
         f"{node.name} is not responding on port {split_target(failure.target)[1]}, even to a direct request to its pod."
     )
@@ -347,18 +340,18 @@ def _explain_pod(trace: PathTrace) -> TraceExplanation:
 # ---------------------------------------------------------------- failures that only pods see
 
 
-def _add_egress_advice(explanation: TraceExplanation, policies: Sequence[str], traffic: str) -> TraceExplanation:
+def _add_egress_advice(explanation: Explanation, policies: Sequence[str], traffic: str) -> Explanation:
     """Mention egress policies first. They restrict the probe pod, but are not known to block this traffic."""
     if not policies:
         return explanation
     names = [policy.partition("/")[2] for policy in policies]
     remedy = f"Check that NetworkPolicy {', '.join(names)} allows {traffic}. If it does: {explanation.remedy}"
-    return TraceExplanation(
+    return _explain(
         explanation.cause, remedy, policies[0].partition("/")[0], f"describe networkpolicy {' '.join(names)}"
     )
 
 
-def _explain_pod_lookup(trace: PathTrace) -> TraceExplanation:
+def _explain_pod_lookup(trace: PathTrace) -> Explanation:
     if trace.outcome == "no-resolver":
         return _add_egress_advice(_explain_silent_resolver(trace), trace.facts.policies_before_gateway, "DNS queries")
     cause = ""
@@ -375,10 +368,10 @@ def _explain_pod_lookup(trace: PathTrace) -> TraceExplanation:
         cause = f"Pods in {trace.origin} resolve {trace.host} to {address}, which does not lead to the gateway in {trace.cluster}."
     elif domain:
         remedy = f"The resolver in {trace.origin} returns no address. {address_names.advise_resolution(domain)}"
-    return TraceExplanation(cause, remedy, "kube-system", "get configmap coredns -o yaml")
+    return _explain(cause, remedy, "kube-system", "get configmap coredns -o yaml")
 
 
-def _explain_silent_resolver(trace: PathTrace) -> TraceExplanation:
+def _explain_silent_resolver(trace: PathTrace) -> Explanation:
     facts = trace.facts
     cause = f"The DNS of cluster {trace.origin} is not responding to its pods."
     remedy = "Check that the CoreDNS pods are ready, and that kube-proxy and firewalls let pods reach them on port 53."
@@ -387,10 +380,10 @@ def _explain_silent_resolver(trace: PathTrace) -> TraceExplanation:
         if facts.probe_machine not in facts.resolver_machines:
             remedy = advise_on_pod_network([facts.probe_machine], facts.resolver_machines)
             remedy += " If other traffic works, check kube-proxy and the rules for port 53."
-    return TraceExplanation(cause, remedy, "kube-system", "get pods -l k8s-app=kube-dns -o wide")
+    return _explain(cause, remedy, "kube-system", "get pods -l k8s-app=kube-dns -o wide")
 
 
-def _explain_pod_connection(trace: PathTrace) -> TraceExplanation:
+def _explain_pod_connection(trace: PathTrace) -> Explanation:
     facts = trace.facts
     source = trace.origin
     target = trace.cluster
@@ -418,6 +411,6 @@ def _explain_pod_connection(trace: PathTrace) -> TraceExplanation:
         remedy = f"Allow connections from the nodes in {source} to {target}: check egress rules, security groups, and the firewall in front of {target}."
     if facts.source_ranges and trace.outcome in UNCONNECTED:
         remedy = f"The gateway admits only {_join(facts.source_ranges)}, so add the addresses of {source} to its source ranges. Otherwise: {remedy}"
-    explanation = TraceExplanation("", remedy, facts.probe_namespace, "" if facts.is_hairpin else "get networkpolicy")
+    explanation = _explain("", remedy, facts.probe_namespace, "" if facts.is_hairpin else "get networkpolicy")
     policies = facts.policies_before_gateway if trace.outcome in UNCONNECTED else ()
     return _add_egress_advice(explanation, policies, f"connections from pods in {source} to the gateway")

@@ -14,6 +14,8 @@ from bevel_tui.locations import expand_home, find_local_kubeconfig
 
 #: characters that need no quotes in POSIX shells and PowerShell
 _WORD = re.compile(r"[A-Za-z0-9_./:=+%-][A-Za-z0-9_./:=+%@-]*")
+#: a shell word, which may contain quoted spaces
+SHELL_WORD = re.compile(r"""(?:[^\s'"]|'[^']*'|"(?:\\.|[^"\\])*"|['"])+""")
 #: characters that some shells interpret inside double quotes
 _SPECIAL_IN_QUOTES = re.compile(r"[$`\"\\!%]")
 #: placeholder for a kubeconfig context that is not known yet; see `in_context`

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
 from bevel_tui.api.repairs import is_fix
 from bevel_tui.records.actions import Action, Subject
+from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.text.enumerations import join_names
@@ -15,7 +17,6 @@ from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
 from bevel_tui.ui.widgets.dialog import CLOSE, NOT_NOW, DialogButton, ask_minutes, show_choice_dialog, show_waiting
 from bevel_tui.views import text_width
 from bevel_tui.views.dashboard.network_list import RENEWABLE
-from bevel_tui.views.own_preset import read_verb, shorten_command
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
@@ -49,8 +50,15 @@ def format_action_label(action: Action, *others: Action) -> str:
 
 def find_managed_verb(finding: Finding) -> str:
     """Return the name of the `NetworkActions` method that resolves a finding, or an empty string if there is none."""
-    verb = "renew" if finding.code in RENEWABLE else read_verb(finding.command)
-    return verb if verb in _MANAGED_VERBS else ""
+    if finding.code in RENEWABLE:
+        return "renew"
+    command = finding.advice.command
+    return command.subcommand if command and command.subcommand in _MANAGED_VERBS else ""
+
+
+def shorten_command(command: ShellCommand | None) -> str:
+    """Render a command for a dialog, without its fallback. Return "" for a pipeline, which would not help the reader."""
+    return replace(command, otherwise=None).render() if command and not command.pipe else ""
 
 
 def list_common_fixes(source: SnapshotSource, group: Sequence[Finding]) -> list[Action]:
@@ -152,7 +160,7 @@ def _wrap_command(command: str) -> str:
 def _show_objection(screen: Screen[None], action: Action) -> None:
     text = clean(action.objection)
     if action.kind != "retry-release":  # unlike kubectl and Helm, `deploy` would refuse as well
-        text += f"\n\nTo do it anyway, run:\n{_wrap_command(shorten_command(action.command))}"
+        text += f"\n\nTo do it anyway, run:\n{_wrap_command(shorten_command(action.shell_command))}"
     show_choice_dialog(screen.app, "This repair is not safe now", text, CLOSE)
 
 
@@ -169,7 +177,7 @@ def _confirm_action(
             source.retry(action.network)
 
     text = "\n\n".join(filter(None, (clean(action.effect), "\n".join(map(clean, effects)))))
-    command = shorten_command(action.command)
+    command = shorten_command(action.shell_command)
     if command:
         text += "\n\nEquivalent command:\n" + _wrap_command(command)
     show_choice_dialog(screen.app, clean(action.title), text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))

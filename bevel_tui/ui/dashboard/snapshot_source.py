@@ -37,11 +37,10 @@ from bevel_tui.views.dashboard.changes import ChangeEntry, list_changes
 from bevel_tui.views.dashboard.link_tests import LinkTests
 from bevel_tui.views.dashboard.pod_usage import UsageHistory
 from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, RepairOutcome, evaluate_repair, find_targets
-from bevel_tui.views.local_findings import adapt_findings
+from bevel_tui.views.local_findings import adapt_findings, use_own_preset
 from bevel_tui.views.network_state import NetworkState, evaluate_networks, list_unfinished
 from bevel_tui.views.one_network import find_network_name, select_network
 from bevel_tui.views.overview import Overview, overview
-from bevel_tui.views.own_preset import use_own_preset
 
 if TYPE_CHECKING:
     from bevel_tui.operations.watch.watch import Watching
@@ -287,7 +286,7 @@ class SnapshotSource:
             return ()
         actions = list_repairs(self.snapshot, about, self.kubeconfig)
         return tuple(
-            action.model_copy(update={"command": use_own_preset(action.command, self.snapshot, self._preset_option)})
+            action.with_command(use_own_preset(action.shell_command, self.snapshot, self._preset_option))
             for action in actions
         )
 

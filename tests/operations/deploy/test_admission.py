@@ -139,7 +139,7 @@ GATEKEEPER = 'admission webhook "validation.gatekeeper.sh" denied the request: '
 def test_remedy_for_a_policy_names_one_field(message: str, field: str) -> None:
     refusal = find_refusal(message)
     assert refusal is not None
-    remedy = explain_refusal(refusal, message, "one").remedy
+    remedy = explain_refusal(refusal, message, "one").remedy.text
     assert field in remedy and remedy.count("in the preset") == 1
 
 
@@ -156,5 +156,5 @@ def test_remedy_for_a_policy_names_one_field(message: str, field: str) -> None:
 )
 def test_remedy_names_the_constraint_that_admits_the_pod(violation: str, constraint: str) -> None:
     message = f"unable to validate against any security context constraint: [provider restricted-v2: {violation}]"
-    command = explain_refusal(find_refusal(message), message, "one", "vault-auth").command
+    command = explain_refusal(find_refusal(message), message, "one", "vault-auth").remedy.command.render()
     assert command.endswith(f"scc:{constraint} --serviceaccount=one:vault-auth")

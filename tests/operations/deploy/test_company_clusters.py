@@ -164,7 +164,7 @@ async def test_every_job_of_every_ledger_leaves_the_mesh(site, make):
     ],
 )
 def test_refused_sidecar_is_not_blamed_on_the_preset(message):
-    remedy = explain_refusal(find_refusal(message), message, "one-bes").remedy
+    remedy = explain_refusal(find_refusal(message), message, "one-bes").remedy.text
     assert "injector" in remedy and "pods.resources" not in remedy
 
 

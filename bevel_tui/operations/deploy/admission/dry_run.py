@@ -32,9 +32,9 @@ from bevel_tui.operations.deploy.admission.planned_workloads import (
 )
 from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.observed.observed_state import Question
+from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.objects import Object, Pod, Workload
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
 DRY_RUN_NAMESPACE = "default"
@@ -197,21 +197,21 @@ class DryRun:
         worst = max(denials, key=lambda denial: (denial.is_certain, find_least_level(denial.message) == "privileged"))
         why = f"the API server rejects them: {worst.message}"
         remedy = "Fix the `pods` section of the preset."
+        access = CommandAccess(self.context)
         if worst.refusal is not None:
             explanation = explain_refusal(worst.refusal, worst.message, namespace, worst.account)
             why = explanation.cause
-            remedy = explanation.remedy
-            arguments = explanation.command
-            if code == "POD-SCC":
-                remedy += f" To allow it, run: {kubectl(self.context)} -n {namespace} {arguments}"
-            elif code == "POD-SECURITY":
-                remedy += f" To set the label, run: {kubectl(self.context)} {arguments}"
+            remedy = explanation.remedy.text
+            command = explanation.remedy.command
+            if command and code == "POD-SCC":
+                remedy += f" To allow it, run: {command.bind(access).render()}"
+            elif command and code == "POD-SECURITY":
+                remedy += f" To set the label, run: {replace(command, namespace=None).bind(access).render()}"
             elif "failed calling webhook" in worst.message:
                 remedy = "Check that the webhook's pods are running."
-        elif (limit_range := advise_limit_range(worst.message, namespace)) is not None:
+        elif (limit_range := advise_limit_range(worst.message, namespace)) and limit_range.command:
             why = "a ResourceQuota requires resource requests or limits that are not set"
-            command = limit_range.command.replace("--context CONTEXT", kubectl(self.context).removeprefix("kubectl "))
-            remedy = f"{limit_range.text} To create the LimitRange, run: {command}"
+            remedy = f"{limit_range.text} To create the LimitRange, run: {limit_range.command.bind(access).render()}"
         subjects = list(dict.fromkeys(denial.subject for denial in (worst, *denials)))
         more = f" and {len(subjects) - _MAX_LISTED_OBJECTS} more" if len(subjects) > _MAX_LISTED_OBJECTS else ""
         cause = f"{', '.join(subjects[:_MAX_LISTED_OBJECTS])}{more} cannot create pods in namespace {namespace}: {why}"

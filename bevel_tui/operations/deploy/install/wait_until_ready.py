@@ -19,8 +19,9 @@ from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilest
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.events import FindingRaised, ResourceChanged
-from bevel_tui.records.findings import Diagnosis, Finding, insert_context
+from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.kubernetes.readiness import Readiness, evaluate_readiness, has_readiness_rule, is_job_finishing
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
@@ -267,13 +268,13 @@ class ReleaseWait:
 
     def _derive_remedy(self, snapshot: ClusterSnapshot, finding: Finding) -> Finding:
         """Add the remedy that `diagnose` would suggest, as far as it can be derived from the watched objects."""
-        from bevel_tui.diagnosis.finding import mask_finding
+        from bevel_tui.diagnosis.finding import finish_finding
         from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
 
         release = ReleaseState(str(self.step.namespace), self.step.release, 0, "", network=self.ctx.plan.network_name)
         # Leave out Services, because those in other namespaces are not watched and would appear to be missing.
         objects = {kind: items for kind, items in snapshot.objects.items() if kind != "Service"}
-        return mask_finding(next(derive_remedies(replace(snapshot, objects=objects, releases=(release,)), [finding])))
+        return finish_finding(next(derive_remedies(replace(snapshot, objects=objects, releases=(release,)), [finding])))
 
     def _find_missing_result(self, is_ready: bool, missing_products: tuple[ObjectRef, ...]) -> Finding | None:
         """Return a finding if the release is ready but an object that its Jobs should have created is overdue."""
@@ -332,7 +333,9 @@ class ReleaseWait:
             yield from (f"{ref.kind} {ref.name} to be created" for ref in self.objects.find_missing_products())
 
     def _add_context(self, finding: Finding) -> Finding:
-        return insert_context(finding, self.objects.access.context)
+        from bevel_tui.diagnosis.finding import finish_finding
+
+        return finish_finding(finding, CommandAccess(self.objects.access.context))
 
 
 @cache_in_snapshot

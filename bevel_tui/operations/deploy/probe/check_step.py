@@ -26,8 +26,8 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import Ready
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.events import CheckDone, CheckRetried, FindingRaised, StepWaiting
-from bevel_tui.records.findings import insert_context
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
 from bevel_tui.tasks import gather_or_stop, run_tasks
@@ -129,6 +129,7 @@ async def _report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
     would otherwise only show up as an address that does not respond.
     """
     from bevel_tui.diagnosis.diagnose import diagnose_objects  # imported lazily: only needed on failure
+    from bevel_tui.diagnosis.finding import finish_finding
 
     own = _list_checked_objects(ctx, step)
     access = ctx.access(step)
@@ -139,7 +140,7 @@ async def _report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
     for finding in diagnose_objects(snapshot, ctx.pending(step.cluster)):
         pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
         if pod and finding.severity == "error" and (pod.namespace, *workload_of(snapshot, pod, "Pod")) in own:
-            ctx.emit(FindingRaised(step=step.id, finding=insert_context(finding, access.context)))
+            ctx.emit(FindingRaised(step=step.id, finding=finish_finding(finding, CommandAccess(access.context))))
 
 
 def _list_checked_objects(ctx: RunContext, step: CheckStep) -> set[tuple[str, str, str]]:

@@ -13,7 +13,6 @@ from dataclasses import replace
 
 from bevel_tui.clusters.endpoint_addresses import find_gateway_step, locate_endpoints
 from bevel_tui.clusters.kube.api_errors import ApiError
-from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
 from bevel_tui.operations.deploy.probe.check_step import is_served_by
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -21,6 +20,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
 from bevel_tui.reachability.probe_pod import cluster_paths
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import parse_command
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.findings import Finding
@@ -141,6 +141,7 @@ def _choose_failure(from_pod: CheckResult | None, from_here: Sequence[CheckResul
 
 def _make_finding(step: ReleaseStep, failure: CheckResult) -> Finding:
     trace = failure.trace
+    command = parse_command(failure.command)
     summary = (
         failure.summary if failure.vantage != "here" else f"the check of {failure.target} failed: {failure.summary}"
     )
@@ -153,7 +154,7 @@ def _make_finding(step: ReleaseStep, failure: CheckResult) -> Finding:
         evidence=failure.evidence,
         remedy=failure.remedy or "Run `bevel-tui check` for details.",
         command=failure.command,
-        effect=find_effect(failure.command) if failure.command else None,
+        effect=command.effect if command else None,
         terminal=True,
         trace=trace,
     )

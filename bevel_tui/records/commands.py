@@ -1,0 +1,190 @@
+"""The commands that findings and repairs suggest, as values.
+
+A rule says what to run, without knowing how this machine reaches the cluster. `CommandAccess` is added at the end, and
+`ShellCommand.render` produces the text. Only commands in stored formats, such as check results, are parsed.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, replace
+from typing import Literal, NamedTuple, get_args
+
+from bevel_tui.locations import find_local_kubeconfig
+from bevel_tui.records.text import shell
+
+#: the effects that a command can have on a cluster, from least to most severe
+CommandEffect = Literal["reads", "restarts", "changes", "destroys"]
+_READING_VERBS = {
+    "kubectl": {"api-resources", "auth", "config", "describe", "events", "get", "logs", "top", "version"},
+    "helm": {"get", "history", "list", "status"},
+    "bevel-tui": {"bundle", "check", "dashboard", "diagnose", "doctor", "plan", "report", "status"},
+}
+#: kinds whose deletion is irreversible, because they contain data, keys or other objects
+_DATA_KINDS = (
+    "pv",
+    "persistentvolume",
+    "namespace",
+    "ns",
+    "secret",
+    "volumeattachment",
+    "crd",
+    "customresource",
+    "node",
+)
+_STORED_OPTIONS = re.compile(rf"(?:(?:--kubeconfig|--(?:kube-)?context|-n) {shell.SHELL_WORD.pattern} )*")
+
+
+class CommandAccess(NamedTuple):
+    """How this machine reaches a cluster. bevel-tui needs only the shared kubeconfig, because presets name the others."""
+
+    context: str
+    cluster_kubeconfig: str | None = None
+    shared_kubeconfig: str | None = None
+
+    @property
+    def kubeconfig(self) -> str | None:
+        """The file that defines the context, unless that is the default one."""
+        return (
+            str(find_local_kubeconfig(self.context) or self.cluster_kubeconfig or self.shared_kubeconfig or "") or None
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class ShellCommand:
+    """A command line. `arguments` start with the verb, and are already quoted for a shell."""
+
+    program: str
+    arguments: tuple[str, ...]
+    namespace: str | None = None
+    #: the network that a bevel-tui command applies to, and the option that replaces its name
+    network: str = ""
+    preset_option: str = ""
+    access: CommandAccess | None = None
+    #: the options of a stored command, which already select its cluster
+    stored_options: str | None = None
+    #: what to run if this command fails, what reads its output, and what to run after it has succeeded
+    otherwise: ShellCommand | None = None
+    pipe: ShellCommand | None = None
+    then: ShellCommand | None = None
+
+    @property
+    def verb(self) -> str:
+        return self.arguments[0] if self.arguments else ""
+
+    @property
+    def subcommand(self) -> str:
+        """The verb of a bevel-tui command, or "" for any other program."""
+        return self.verb if self.program == "bevel-tui" else ""
+
+    @property
+    def steps(self) -> list[ShellCommand]:
+        """This command and all that are chained to it."""
+        chained = filter(None, (self.otherwise, self.pipe, self.then))
+        return [self, *(step for command in chained for step in command.steps)]
+
+    @property
+    def effect(self) -> CommandEffect:
+        """The most severe effect of the steps."""
+        return max(map(_classify_step, self.steps), key=get_args(CommandEffect).index)
+
+    @property
+    def deployed_network(self) -> str | None:
+        """The network that one of the steps deploys, or previews a deployment of."""
+        return next((step.network for step in self.steps if step.subcommand in {"deploy", "close", "plan"}), None)
+
+    def and_then(self, command: ShellCommand) -> ShellCommand:
+        """Return a command that also runs `command` if everything before it has succeeded."""
+        return replace(self, then=self.then.and_then(command) if self.then else command)
+
+    def bind(self, access: CommandAccess | None) -> ShellCommand:
+        """Return the command for a cluster, unless it already has one."""
+        return replace(self, access=self.access or access)
+
+    def render(self) -> str:
+        """Return the command line. Without access, it has the placeholder CONTEXT."""
+        text = " ".join(filter(None, self._list_words(self.access or CommandAccess("CONTEXT"))))
+        for operator, command in (("|", self.pipe), ("||", self.otherwise), ("&&", self.then)):
+            if command is None:
+                continue
+            following = replace(command.bind(self.access), preset_option=self.preset_option).render()
+            if operator == "&&" and self.otherwise:
+                text = f"({text})"
+            text += (
+                f" {operator} ({following})" if command.otherwise and not command.then else f" {operator} {following}"
+            )
+        return text
+
+    def _list_words(self, access: CommandAccess) -> tuple[str, ...]:
+        if self.subcommand == "restore" and self.stored_options is None:
+            file = f"--kubeconfig {shell.quoted(access.kubeconfig)}" if access.kubeconfig else ""
+            return self.program, *self.arguments, file, "--context", shell.quoted(access.context)
+        if self.subcommand not in {"", "restore"}:
+            file = f"--kubeconfig {shell.quoted(access.shared_kubeconfig)}" if access.shared_kubeconfig else ""
+            return (
+                self.program,
+                self.verb,
+                self.network and (self.preset_option or self.network),
+                *self.arguments[1:],
+                file,
+            )
+        if self.stored_options is not None:
+            text = f"{self.program} {self.stored_options}{' '.join(self.arguments)}"
+            return (shell.use_kubeconfig(shell.in_context(text.rstrip(), access.context), access.kubeconfig),)
+        if self.program in {"kubectl", "helm"} and self.verb != "config":
+            start = shell.kubectl if self.program == "kubectl" else shell.helm
+            return start(access.context, self.namespace, kubeconfig=access.kubeconfig), *self.arguments
+        return self.program, *self.arguments
+
+
+def _classify_step(step: ShellCommand) -> CommandEffect:
+    target = step.arguments[1].lower() if len(step.arguments) > 1 else ""
+    if step.program in {"curl", "dig", "openssl"} or step.verb in _READING_VERBS.get(step.program, ()):
+        return "reads"
+    if step.verb in {"uninstall", "destroy"}:
+        return "destroys"
+    if step.verb == "delete" and ("--force" in step.arguments or target.startswith(_DATA_KINDS)):
+        return "destroys"
+    if (step.verb, target) in {("delete", "pod"), ("delete", "pods"), ("rollout", "restart")}:
+        return "restarts"
+    return "reads" if (step.verb, target) == ("rollout", "status") else "changes"
+
+
+def kubectl(namespace: str | None, words: str) -> ShellCommand:
+    """Return a kubectl command. The `words` in the knowledge base can start with ``-n NAMESPACE``."""
+    arguments = shell.SHELL_WORD.findall(words)
+    if arguments[:1] == ["-n"]:
+        _, namespace, *arguments = arguments
+    return ShellCommand("kubectl", tuple(arguments), namespace)
+
+
+def bevel_tui_command(network: str, words: str = "deploy") -> ShellCommand:
+    """Return a bevel-tui command that uses the preset stored in a network's clusters."""
+    return ShellCommand("bevel-tui", tuple(words.split()), network=network)
+
+
+def build_rollback(release: str, namespace: str, revision: int) -> ShellCommand:
+    """Return the command that reapplies a revision, which only restarts pods whose template differs from it.
+
+    Helm 4 needs --force-conflicts to overwrite changes made by others. Helm 3 has no such option and always does.
+    """
+    rollback = ShellCommand("helm", ("rollback", shell.quoted(release), str(revision)), namespace)
+    return replace(rollback, arguments=(*rollback.arguments, "--force-conflicts"), otherwise=rollback)
+
+
+def parse_command(text: str | None, network: str = "") -> ShellCommand | None:
+    """Parse the command of a stored result. `network` replaces its placeholder ``--preset FILE``."""
+    words = shell.SHELL_WORD.findall(text or "")
+    if not words:
+        return None
+    end = next((index for index, word in enumerate(words) if word in {"&&", "||", "|"}), len(words))
+    rest = " ".join(words[1:end])
+    if network:
+        rest = rest.replace("--preset FILE", network)
+    options = _STORED_OPTIONS.findall(rest)[0]
+    arguments = shell.SHELL_WORD.findall(rest.removeprefix(options))
+    is_named = words[0] == "bevel-tui" and len(arguments) > 1 and arguments[0] != "restore" and arguments[1][0] != "-"
+    name = arguments.pop(1) if is_named else ""
+    following = {words[end]: parse_command(" ".join(words[end + 1 :]), network)} if end < len(words) else {}
+    command = ShellCommand(words[0], tuple(arguments), network=name, stored_options=options)
+    return replace(command, then=following.get("&&"), otherwise=following.get("||"), pipe=following.get("|"))

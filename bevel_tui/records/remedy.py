@@ -1,0 +1,108 @@
+"""What to do about a problem, and how well the evidence supports it.
+
+Each stage of a diagnosis can add a candidate to a finding, and `choose_remedy` picks one. Stages compare a remedy's
+`basis` and `tags`, so rewording it cannot change a diagnosis.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from enum import IntEnum
+from string import Formatter
+
+from bevel_tui.records.commands import CommandAccess, ShellCommand
+from bevel_tui.records.text.shell import in_context, use_kubeconfig
+
+
+class Basis(IntEnum):
+    """The evidence for a remedy, weakest first."""
+
+    GENERAL = 0  # only the kind of failure
+    MESSAGE = 1  # a known message or state
+    OBJECTS = 2  # the objects that the message names
+    RELATED = 3  # another source, such as the server's log, an event or the other nodes
+    TRACE = 4  # observed connections that locate the fault
+
+
+@dataclass(frozen=True, slots=True)
+class Remedy:
+    """Advice, and the command that applies it. `tags` name the shared remedies that it includes.
+
+    ``+`` joins it with text, with a command that belongs in the text, or with another remedy.
+    """
+
+    words: str | tuple[str | ShellCommand, ...] = ""
+    command: ShellCommand | None = None
+    basis: Basis = Basis.MESSAGE
+    tags: frozenset[str] = frozenset()
+
+    @property
+    def parts(self) -> tuple[str | ShellCommand, ...]:
+        return (self.words,) if isinstance(self.words, str) else self.words
+
+    @property
+    def text(self) -> str:
+        return self.render(None)
+
+    def render(self, access: CommandAccess | None) -> str:
+        """Return the advice as text. Advice from a stored check can contain commands, which also get `access`."""
+        text = "".join(part if isinstance(part, str) else part.bind(access).render() for part in self.parts)
+        return use_kubeconfig(in_context(text, access.context), access.kubeconfig) if access else text
+
+    def fill(self, **values: object) -> Remedy:
+        """Return the remedy with its placeholders filled in."""
+        return replace(self, words=self.text.format(**values)) if list_placeholders(self.text) else self
+
+    def includes(self, *shared: Remedy) -> bool:
+        """Return whether any of the `shared` remedies is part of this one."""
+        return any(remedy.tags <= self.tags for remedy in shared)
+
+    def __str__(self) -> str:
+        return self.text
+
+    def __bool__(self) -> bool:
+        return any(self.parts)
+
+    def __add__(self, other: str | ShellCommand | Remedy) -> Remedy:
+        if isinstance(other, Remedy):
+            basis = min(self.basis, other.basis)
+            return Remedy(self.parts + other.parts, self.command or other.command, basis, self.tags | other.tags)
+        return replace(self, words=(*self.parts, other))
+
+    def __radd__(self, other: str) -> Remedy:
+        return replace(self, words=(other, *self.parts))
+
+
+@dataclass(frozen=True, slots=True)
+class Explanation:
+    """A cause with its remedy, before it is attributed to an object. `is_final` means that waiting will not help."""
+
+    cause: str = ""
+    remedy: Remedy = Remedy()
+    code: str = ""
+    is_final: bool = False
+
+    def advise(self, advice: str | Remedy) -> Explanation:
+        """Return a copy with other advice, but the same command."""
+        return replace(self, remedy=make_remedy(advice, self.remedy.command))
+
+
+def make_remedy(advice: str | Remedy, command: ShellCommand | None = None) -> Remedy:
+    """Return `advice` as a remedy, with `command` if one is given."""
+    return Remedy(advice, command) if isinstance(advice, str) else replace(advice, command=command or advice.command)
+
+
+def choose_remedy(candidates: Sequence[Remedy]) -> Remedy:
+    """Return the candidate with the strongest basis. If it has no command, it gets that of the next best.
+
+    Among equals, the last one wins, because it refines the earlier ones.
+    """
+    *others, best = sorted(candidates, key=lambda remedy: remedy.basis)
+    commands = (other.command for other in reversed(others) if other.command)
+    return best if best.command or not others else replace(best, command=next(commands, None))
+
+
+def list_placeholders(text: str) -> list[str]:
+    """Return the names of the placeholders in a format string, such as ``host`` for ``{host}``."""
+    return [name for _, name, _, _ in Formatter().parse(text) if name]
