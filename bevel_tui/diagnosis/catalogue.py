@@ -10,12 +10,32 @@ One test checks that the page is up to date, and another that every code has fix
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cache
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from bevel_tui.diagnosis.knowledge.files import read_file
 from bevel_tui.records.findings import Severity
+
+#: how the search for causes treats a code
+CodeRole = Literal[
+    "last-resort",  # accepted as a cause only if there is no other explanation
+    "only-as-cause",  # reported only as the cause of another problem
+    "no-further-cause",  # a deliberate change or stored data, for example, which no other object explains
+    "network-wide",  # about a whole ledger
+    "broken-link",  # a broken link on a node whose objects are all healthy
+    "needs-network",  # a connection that fails if the machine has no network
+    "shortage",  # high usage, which only explains a symptom that has no other cause
+    "sign-of-hang",  # how a hung process shows up in Kubernetes and in its log
+    "lost-contact",  # a running node has lost its peers
+    "blocks-connections",  # keeps nodes from connecting although the link between them works
+    "slowness",  # may result from a shortage of CPU or memory
+    "symptom",  # shows which link is broken, but not why
+    "failing-client",  # a server may have logged the reason
+    "fails-in-rollout",  # expected while the pod behind it is being replaced
+    "quotes-log",  # quotes a container's log, from which a remedy may be derived
+    "quotes-message",  # likewise for a message from Kubernetes or a controller
+]
 
 
 class CatalogueEntry(NamedTuple):
@@ -31,6 +51,8 @@ class CatalogueEntry(NamedTuple):
     title: str
     text: str
     is_from_log: bool = False
+    rank: int = 0
+    roles: Sequence[CodeRole] = ()
 
 
 @cache
@@ -52,33 +74,17 @@ class _Catalogue(Mapping[str, CatalogueEntry]):
 
 
 BY_CODE: Mapping[str, CatalogueEntry] = _Catalogue()
-#: codes that are accepted as a cause only if there is no other explanation
-LAST_RESORT = frozenset({"POD-LOG", "ING-IGNORED", "SVC-LBSYNC", "SVC-NONODE", "SVC-NOTRAFFIC"})
-#: codes that are only reported as the cause of another problem
-ONLY_AS_CAUSE = LAST_RESORT | {"CHANGED", "NET-EGRESS", "NODE-CPU", "POD-LIMIT"}
 
 
-#: Ranks within a group. A missing certificate makes a node NotReady, so it ranks first. Similarly, a different genesis
-#: block prevents peer connections, and a node without peers receives no new blocks.
-_RANKS_WITHIN_GROUP = {
-    "CONDITION": -1,  # an EVENT about the same object only repeats it
-    "NODE-CERT": -1,
-    "RUN-FAILED": -1,
-    "SVC-NONODE": -1,
-    "LEDGER-GENESIS": 0,
-    "LEDGER-PEERS": 1,
-    "LEDGER-CHANNEL": 2,
-    "LEDGER-HEIGHT": 3,
-    "LEDGER-BEHIND": 4,
-    "LEDGER-FINAL": 5,
-    "LEDGER-CHECK": 6,
-    "LEDGER-REQUESTS": 7,
-}
+@cache
+def list_codes(role: CodeRole) -> frozenset[str]:
+    """Return the codes that have a role."""
+    return frozenset(entry.code for entry in BY_CODE.values() if role in entry.roles)
 
 
 def rank_as_cause(code: str) -> int:
     """Return a sort key for a code. Among the findings about one object, causes sort before their consequences."""
-    return 10 * int(read_file("codes")["groups"][BY_CODE[code].group]["rank"]) + _RANKS_WITHIN_GROUP.get(code, 0)
+    return 10 * int(read_file("codes")["groups"][BY_CODE[code].group]["rank"]) + BY_CODE[code].rank
 
 
 def page() -> str:

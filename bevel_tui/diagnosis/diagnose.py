@@ -23,7 +23,6 @@ from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.fallback_rules import report_unrecognized_problems
 from bevel_tui.diagnosis.rules.not_yet_created import find_pending_objects
 from bevel_tui.diagnosis.rules.running_logs import report_unrecognized_log_errors
-from bevel_tui.diagnosis.rules.shortages import report_shortages
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
@@ -52,7 +51,7 @@ def find_problems(snapshot: Snapshot) -> list[Finding]:
         pending = find_pending_objects(snapshot, cluster)
         past_lines = find_outdated_lines(snapshot, cluster)
         findings += _diagnose_cluster(cluster, pending, past_lines)
-    findings += (finding for rule in (*MULTI_CLUSTER_RULES, report_shortages) for finding in rule(snapshot))
+    findings += (finding for rule in MULTI_CLUSTER_RULES for finding in rule(snapshot))
     findings = [f.model_copy(update={"severity": "info"}) if is_transient(snapshot, f) else f for f in findings]
     findings = list(downgrade_rollout_crashes(findings))
     return explain_paths(snapshot, _add_shared_causes(snapshot, link_causes(snapshot, findings)), findings)

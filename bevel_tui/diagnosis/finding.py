@@ -29,7 +29,21 @@ Rule = Callable[[ClusterSnapshot, Pending], Iterable[Finding]]
 WideRule = Callable[[Snapshot], Iterable[Finding]]
 
 
+CLUSTER_RULES: list[Rule] = []
+SNAPSHOT_RULES: list[WideRule] = []
 _NO_FACTS = Facts()
+
+
+def cluster_rule(rule: Rule) -> Rule:
+    """Declare a rule that examines one cluster. Deployments apply these rules too."""
+    CLUSTER_RULES.append(rule)
+    return rule
+
+
+def snapshot_rule(rule: WideRule) -> WideRule:
+    """Declare a rule that needs all clusters, or the results of checks."""
+    SNAPSHOT_RULES.append(rule)
+    return rule
 
 
 def may_be_created(pending: Pending, kind: str, name: str, namespace: str | None) -> bool:

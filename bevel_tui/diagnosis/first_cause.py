@@ -6,13 +6,13 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Literal
 
-from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.catalogue import BY_CODE, list_codes
 from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
 from bevel_tui.diagnosis.health.broken_path import list_path_nodes
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
-from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS
+from bevel_tui.diagnosis.rules.outages import PARTITION
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
@@ -127,7 +127,7 @@ def _list_own_nodes(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, ro
     If the cause is about another kind of object, follow its consequences until some of them are about ledger nodes, and
     return those nodes.
     """
-    if root.code in {OUTAGE, ROUNDS, PARTITION}:
+    if root.code in list_codes("network-wide"):
         return list(health.failed_nodes) or list_path_nodes(health)
     if root.kind == "Cluster":
         return []

@@ -23,8 +23,6 @@ if TYPE_CHECKING:
     from bevel_tui.records.findings import Finding
 
 _EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command destroys data."}
-#: findings of kind Ledger are named after a node, except for these codes, which apply to the whole network
-_ABOUT_NETWORK = frozenset({"NET-PARTITION", "LEDGER-ROUNDS", "LEDGER-OUTAGE"})
 #: how many affected places to list, and their maximum total width; the rest are only counted
 _NAMED_PLACES = 6
 _PLACES_WIDTH = 90
@@ -83,12 +81,13 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
 
 
 def _describe_location(finding: Finding) -> str:
+    from bevel_tui.diagnosis.catalogue import list_codes
     from bevel_tui.records.checks import name_connection
     from bevel_tui.views.finding_subject import name_subject
 
     if connection := name_connection(finding.name):
         return connection
-    if finding.kind == "Ledger" and finding.code in _ABOUT_NETWORK:
+    if finding.kind == "Ledger" and finding.code in list_codes("network-wide"):
         return f"the ledger of {finding.name}"
     if finding.kind != "Ledger" and finding.name == finding.cluster:
         return f"cluster {finding.name}"

@@ -10,11 +10,11 @@ import re
 from collections.abc import Mapping
 from datetime import datetime
 from pathlib import Path
-from typing import Any
+from typing import Any, get_args
 
 import pytest
 
-from bevel_tui.diagnosis.catalogue import BY_CODE, page
+from bevel_tui.diagnosis.catalogue import BY_CODE, CodeRole, page
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.knowledge.entries import load_table
 from bevel_tui.diagnosis.knowledge.files import read_file
@@ -108,6 +108,7 @@ def test_a_recording_is_comparable_and_stays_what_it_is() -> None:
 
 def test_the_catalogue_is_whole() -> None:
     assert len(BY_CODE) == len(read_file("codes")["code"]) >= 60
+    assert {role for entry in BY_CODE.values() for role in entry.roles} == set(get_args(CodeRole))
     assert {entry.group for entry in BY_CODE.values()} == set(read_file("codes")["groups"])
     assert {words.code for words in (*list_log_entries(), *load_table("running_logs"), *load_table("finality"))} | {
         "POD-LOG",

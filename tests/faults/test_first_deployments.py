@@ -2,24 +2,15 @@
 
 from __future__ import annotations
 
-import tomllib
-from pathlib import Path
-
 import pytest
 
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
 from tests.faults.first_runs import require_proper_ending, start_clusters
 from tests.marks import repeat_except
+from tests.remedies.cases import CASES
 from tests.virtual import play
 
-TABLE = tomllib.loads(Path(__file__).with_name("first_deployments.toml").read_text("utf-8"))
-CASES = {
-    fault: (network, int(code))
-    for code, networks in TABLE.items()
-    for network, faults in networks.items()
-    for fault in faults
-}
 #: One fault for each place at which a run can stop. Most of the others only differ in their message.
 ALWAYS = (
     "api-down", "denied", "expired", "rights", "no-storage-class", "namespace-stuck", "quota", "no-memory",
@@ -29,13 +20,15 @@ ALWAYS = (
 
 
 def test_every_fault_has_a_case():
-    assert CASES.keys() == BY_NAME.keys(), "update first_deployments.toml"
+    assert {name for name, case in CASES.items() if "first_run" in case} == BY_NAME.keys(), (
+        "update tests/remedies/cases.toml"
+    )
 
 
 @pytest.mark.sandbox
 @pytest.mark.parametrize("fault", repeat_except(CASES, *ALWAYS))
 def test_first_deployment_ends_properly(tmp_path, fault):
-    network, exit_code = CASES[fault]
+    network, exit_code = CASES[fault]["first_run"]
     seconds = 60 if exit_code == ExitCode.TIMEOUT else 600
 
     async def deploy():

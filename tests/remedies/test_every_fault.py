@@ -9,9 +9,7 @@ import asyncio
 import contextlib
 import json
 import re
-import tomllib
 from dataclasses import dataclass, field
-from pathlib import Path
 
 import pytest
 
@@ -22,6 +20,7 @@ from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.ledger_certificates import self_signed
 from tests.deployed import with_deployed_copy
 from tests.marks import repeated
+from tests.remedies.cases import CASES
 from tests.remedies.user import User
 
 #: for each preset, the cluster, namespace and pod that a fault strikes by default
@@ -43,7 +42,6 @@ REPEATED = {
     "cenm-login", "keys-missing",
 }  # fmt: skip
 NEW_CERTIFICATE, _ = self_signed("node", ["node.supplychain-bes.example.com"], days=365)
-CASES = tomllib.loads(Path(__file__).with_name("cases.toml").read_text(encoding="utf-8"))
 
 
 @dataclass(frozen=True)
@@ -66,6 +64,8 @@ class RemedyCase:
     until: dict[str, str] = field(default_factory=dict)
     outside: bool = False
     restore: bool = False
+    first_run: list[object] = field(default_factory=list)
+    marks: str = ""
 
 
 def test_every_case_belongs_to_a_fault():

@@ -19,6 +19,7 @@ from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import strip_styles
 from bevel_tui.views.text_width import Canvas
 from tests.diagnosis.record import comparable
+from tests.remedies.cases import CASES
 from tests.ui.dashboard.recorded import cluster_dead, healthy, scaled_to_zero, unasked, unfinished
 from tests.ui.runs import recording
 from tests.views.marks import draw_snapshot, list_marks
@@ -73,10 +74,6 @@ def strike_west(fault):
     return replace(read_healthy(), clusters=(east, west))
 
 
-#: faults of objects that the recording has beside the node, and one of the whole namespace
-OTHER_PLACES = dict.fromkeys(
-    ("volume-lost", "job-suspended", "scaled-down", "ingress-class", "ingress-backend", "certificate-expired", "helm-killed", "helm-failed"), "carrier"
-) | {"namespace-stuck": "west"}  # fmt: skip
 #: these only show on a new pod, a new claim or a Service without other backends, so each has its own test below
 LATENT = {"cordoned", "no-storage-class", "service-selector"}
 
@@ -85,7 +82,7 @@ LATENT = {"cordoned", "no-storage-class", "service-selector"}
     "fault", [one for one in FAULTS if one.name in RECORDINGS.keys() - LATENT], ids=lambda one: one.name
 )
 def test_faults_of_the_sandbox_are_marked_where_they_strike(fault):
-    place = "west" if fault.scope == "cluster" else OTHER_PLACES.get(fault.name, "carrier/member#1")
+    place = "west" if fault.scope == "cluster" else CASES[fault.name].get("marks", "carrier/member#1")
     assert list_marks(draw_snapshot(strike_west(fault))) == [place]
 
 

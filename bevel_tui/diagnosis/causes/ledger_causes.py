@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.check_outcomes import is_timed_out
 from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_path_pods, sort_links
@@ -21,26 +22,12 @@ from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, list_blamed_nodes, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
-from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
+from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
 from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import NetworkFacts
 
-#: symptoms of a running node that has lost its peers
-_LOST_CONTACT_CODES = frozenset(
-    {"LEDGER-PEERS", "LEDGER-HEIGHT", "LEDGER-BEHIND", "LEDGER-CHECK", "POD-LOG", "POD-CONNECT", "POD-LIVENESS"}
-)
-#: problems that prevent nodes from connecting even though the network between their clusters works
-_CONNECTION_BLOCKERS = frozenset(
-    {"NET-POLICY", "CLUSTER-DNS", "LEDGER-GENESIS", "CERT-ADDRESS", "CERT-EXPIRED", "CERT-UNKNOWN", "POD-RESOLVE"}
-)
-#: symptoms of a node that is short of CPU or memory
-_SLOWNESS = frozenset({HUNG, OUTAGE, ROUNDS, "POD-PROBE", "POD-LIVENESS"})
-#: findings that show which link is broken, but not why
-_SYMPTOMS = frozenset(
-    {*_SLOWNESS, PARTITION, "LEDGER-BEHIND", "LEDGER-HEIGHT", "LEDGER-PEERS", "LEDGER-REQUESTS", "NET-CLOSED"}
-) - {ROUNDS}
 #: maximum number of dependency hops from a workload to its problem: ReplicaSet, pod, Kubernetes node
 _MAX_HOPS = 3
 
@@ -54,12 +41,12 @@ def belongs_to(network: NetworkFacts, finding: Finding) -> bool:
 def is_lost_contact(finding: Finding) -> bool:
     """Return whether a finding only shows that a running node has lost contact with the other nodes."""
     is_from_running_node = finding.kind == "Ledger" or finding.facts.is_from_ready_pod
-    return is_from_running_node and (finding.code in _LOST_CONTACT_CODES or finding.code.endswith("-LEADER"))
+    return is_from_running_node and (finding.code in list_codes("lost-contact") or finding.code.endswith("-LEADER"))
 
 
 def is_symptom(finding: Finding) -> bool:
     """Return whether a finding identifies a broken link but not its cause."""
-    return finding.code in _SYMPTOMS or is_timed_out(finding) or is_pod_unreachable_from_gateway(finding)
+    return finding.code in list_codes("symptom") or is_timed_out(finding) or is_pod_unreachable_from_gateway(finding)
 
 
 def list_ledger_causes(graph: DependencyGraph, findings: Mapping[str, Finding]) -> list[LedgerCauses]:
@@ -95,7 +82,7 @@ class LedgerCauses:
 
     def list_path_causes(self, reported: Sequence[Finding]) -> list[Finding]:
         """Return the root causes on the broken path in search order, or an empty list if the ledger is not impaired."""
-        outages = (f for f in reported if f.code in {PARTITION, ROUNDS, OUTAGE} and f.name == self.network.name)
+        outages = (f for f in reported if f.code in list_codes("network-wide") and f.name == self.network.name)
         on_path = list(outages)
         for broken in sort_links(self.health):
             on_path += filter(None, [self.find_link_cause(broken, reported)])
@@ -126,7 +113,7 @@ class LedgerCauses:
         """Return the pods on the part of the path that a symptom affects."""
         if symptom.kind == "Pod":
             return [one for one in self.pods if one.item == locate_finding(symptom)]
-        if symptom.code in {PARTITION, ROUNDS, OUTAGE}:
+        if symptom.code in list_codes("network-wide"):
             return self.pods if symptom.name == self.network.name else []
         ends = [end for broken in self._list_described_links(symptom) for end in (broken.state, *broken.far_ends)]
         gateways = [one for one in self.pods if one.state is None and one.cluster.cluster == symptom.cluster]
@@ -139,7 +126,7 @@ class LedgerCauses:
         slow down all of their pods, so they only explain general slowness. They do not explain an unresponsive node if
         other nodes on the same machine are responding.
         """
-        is_slow = symptom.code in _SLOWNESS and not self.health.unknown_voters
+        is_slow = symptom.code in list_codes("slowness") and not self.health.unknown_voters
         is_overloaded = is_timed_out(symptom) or symptom.code in {"LEDGER-BEHIND", "LEDGER-REQUESTS"}
         codes: set[str] = set()
         if is_slow:
@@ -321,7 +308,12 @@ class LedgerCauses:
             is_on_path = error.kind == "Domain" or not places.isdisjoint(
                 {error.name, f"{error.namespace}/{error.name}"}
             )
-            if is_on_path or error.trace is not None or error.code in _CONNECTION_BLOCKERS or error.cluster in lost:
+            if (
+                is_on_path
+                or error.trace is not None
+                or error.code in list_codes("blocks-connections")
+                or error.cluster in lost
+            ):
                 yield error
 
 

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import takewhile
 
-from bevel_tui.diagnosis.catalogue import BY_CODE, LAST_RESORT, ONLY_AS_CAUSE, rank_as_cause
+from bevel_tui.diagnosis.catalogue import BY_CODE, list_codes, rank_as_cause
 from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, belongs_to, is_lost_contact, list_ledger_causes
 from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_about_lost_backend, is_noise_for
 from bevel_tui.diagnosis.causes.outdated_log_lines import is_contradicted
@@ -33,7 +33,6 @@ from bevel_tui.diagnosis.rules.dependencies import (
 )
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
-from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.remedy import Basis
 from bevel_tui.records.snapshot import Snapshot
@@ -42,22 +41,9 @@ from bevel_tui.records.snapshot import Snapshot
 _MAX_HOPS = 12
 #: groups of errors from a registry, a script or the API server, which the state of a Kubernetes node cannot explain
 _NODE_INDEPENDENT_GROUPS = {"images", "configuration", "vault", "scripts"}
-#: exceptions to the above: connections that fail if the node has no network
-_CONNECTION_FAILURES = {"POD-IMG-TIMEOUT", "VLT-NET", "POD-EGRESS", "POD-CONNECT", "POD-RESOLVE"}
 SEVERITY_ORDER = {"error": 0, "warning": 1, "info": 2}
-#: codes about a whole network, and codes about a broken link on a node whose objects are all healthy
-_NETWORK_CODES = frozenset({PARTITION, ROUNDS, OUTAGE})
-_LINK_CODES = frozenset({"LEDGER-ISOLATED", "LEDGER-CHANNEL", "LEDGER-VOTE", "LEDGER-REQUESTS"})
-#: problems in the nodes' stored blocks, which no object explains
-_DIVERGENCE_CODES = frozenset({"LEDGER-AHEAD", "LEDGER-FORK"})
-#: high resource usage, which is only blamed for a symptom that has no other cause
-_SHORTAGES = frozenset({AT_LIMIT, BUSY_MACHINE})
-#: how a hung process shows up in Kubernetes and in the pod's own log
-_SIGNS_OF_HANG = frozenset({"POD-PROBE", "POD-LIVENESS", "POD-LOG", "POD-CONNECT", "POD-STALLED"})
 #: minimum length of a message's last clause for it to count as repeated in another finding
 _MIN_CLAUSE_LENGTH = 15
-#: deliberate changes by users, which have no further cause
-MANUAL_CHANGE_CODES = ONLY_AS_CAUSE | {"GW-CONFLICT", "JOB-SUSPENDED", "NET-POLICY", "NODE-CORDONED", "WL-ZERO"}
 #: kinds of objects whose problems may be explained by a last-resort finding
 _LAST_RESORT_KINDS = frozenset(
     {"Certificate", "Domain", "HelmRelease", "Host", "Ingress", "Ledger", "PersistentVolumeClaim", "Pod", "Service"}
@@ -93,7 +79,7 @@ def _select_current(graph: DependencyGraph, found: Iterable[Finding]) -> dict[st
     for finding in found:
         if not is_contradicted(graph.snapshot, finding) and not any(one.is_unknown_log(finding) for one in ledgers):
             present.setdefault(finding.id, finding)
-    vague = {HUNG, "POD-LOG", *_SHORTAGES, *UNNAMED}
+    vague = {HUNG, "POD-LOG", *list_codes("shortage"), *UNNAMED}
     explained = {locate_finding(f) for f in present.values() if f.code not in vague and f.severity != "info"}
     return {
         key: finding
@@ -112,11 +98,13 @@ class _CauseSearch:
         self._ranked = sorted(
             findings.values(), key=lambda f: (rank_as_cause(f.code), SEVERITY_ORDER[f.severity], f.id)
         )
-        self._has_last_resort = any(finding.code in LAST_RESORT for finding in self._ranked)
+        self._has_last_resort = any(finding.code in list_codes("last-resort") for finding in self._ranked)
         self._ledgers = [LedgerCauses(graph, network, findings, self._find_root) for network in graph.snapshot.networks]
         self._by_subject: dict[ClusterItem, list[Finding]] = {}
         for finding in self._ranked:
-            if finding.code not in _NETWORK_CODES | _SHORTAGES and not is_pod_unreachable_from_gateway(finding):
+            if finding.code not in list_codes("network-wide") | list_codes(
+                "shortage"
+            ) and not is_pod_unreachable_from_gateway(finding):
                 for subject in (locate_finding(finding), *list_blamed_nodes(finding)):
                     self._by_subject.setdefault(subject, []).append(finding)
         self._redundant: set[str] = set()
@@ -132,7 +120,7 @@ class _CauseSearch:
             self._choose(finding, self._list_candidate_causes(finding))
         self._merge_traced_failures()
         self._redundant = {f.id for f in self._ranked if f.code in UNNAMED and self._repeats_other_finding(f)}
-        current = [finding for finding in self.list_reported() if finding.code not in _NETWORK_CODES]
+        current = [finding for finding in self.list_reported() if finding.code not in list_codes("network-wide")]
         for ledger in self._ledgers:
             self._explain_secondary_errors(ledger, current, self._explain_outage(ledger, current))
             self._explain_symptoms(ledger)
@@ -227,22 +215,20 @@ class _CauseSearch:
         Definite problems come first, then manual changes to a broken link, and then logs and guesses.
         """
         neighbours = self._by_subject.get(locate_finding(finding), ())
-        hangs = [one for one in neighbours if one.code in {HUNG, "LEDGER-ISOLATED"} and finding.code in _SIGNS_OF_HANG]
+        hangs = [
+            one
+            for one in neighbours
+            if one.code in {HUNG, "LEDGER-ISOLATED"} and finding.code in list_codes("sign-of-hang")
+        ]
         changes = (change for ledger in self._ledgers for change in ledger.list_changes(finding))
         if finding.code == "WL-ZERO":  # whoever scaled the workload may have changed other fields too
             yield from (one for one in neighbours if one.code == "CHANGED")
-        elif finding.code in _LINK_CODES:
+        elif finding.code in list_codes("broken-link"):
             for key in finding.blames:
                 yield from self._by_subject.get(parse_key(finding.cluster, key), ())
             yield from (problem for ledger in self._ledgers for problem in ledger.list_link_problems(finding))
             yield from changes
-        elif finding.code not in {
-            *MANUAL_CHANGE_CODES,
-            *_NETWORK_CODES,
-            *_DIVERGENCE_CODES,
-            "JOB-RESULT-GONE",
-            "EXPOSED",
-        } and not is_pod_unreachable_from_gateway(finding):
+        elif finding.code not in list_codes("no-further-cause") and not is_pod_unreachable_from_gateway(finding):
             yield from self._search(finding, is_last_resort=False)
             yield from (blocker for ledger in self._ledgers for blocker in ledger.list_startup_blockers(finding))
             yield from changes
@@ -270,11 +256,13 @@ class _CauseSearch:
     def _search(self, finding: Finding, *, is_last_resort: bool) -> Iterator[Finding]:
         """Yield the possible causes of a finding, closest first.
 
-        With `is_last_resort`, only findings with a code in `LAST_RESORT` are yielded. Without it, only the others are.
+        With `is_last_resort`, only findings with the role ``last-resort`` are yielded. Without it, only the others are.
         """
         here = locate_finding(finding)
         for candidate in self._by_subject[here]:
-            if (candidate.code in LAST_RESORT) == is_last_resort and _can_explain_own_object(candidate, finding):
+            if (candidate.code in list_codes("last-resort")) == is_last_resort and _can_explain_own_object(
+                candidate, finding
+            ):
                 yield candidate
         is_in_outage = self._is_outage_secondary_error(finding)
         for dependency in _walk_dependencies(self._graph, finding):
@@ -285,7 +273,9 @@ class _CauseSearch:
                     and (is_in_outage or self._only_reports_no_blocks(candidate))
                 ):
                     continue
-                if (candidate.code in LAST_RESORT) == is_last_resort and _can_explain(self._graph, candidate, finding):
+                if (candidate.code in list_codes("last-resort")) == is_last_resort and _can_explain(
+                    self._graph, candidate, finding
+                ):
                     yield candidate
 
     def _only_reports_no_blocks(self, finding: Finding) -> bool:
@@ -315,7 +305,9 @@ def _walk_dependencies(graph: DependencyGraph, finding: Finding) -> Iterator[Clu
 
     For a wrong genesis block, other ledger nodes are skipped because they cannot be the cause.
     """
-    ignores_nodes = BY_CODE[finding.code].group in _NODE_INDEPENDENT_GROUPS and finding.code not in _CONNECTION_FAILURES
+    ignores_nodes = BY_CODE[finding.code].group in _NODE_INDEPENDENT_GROUPS and finding.code not in list_codes(
+        "needs-network"
+    )
     first = graph.list_nearest(finding)
     if finding.code == "LEDGER-GENESIS":
         first = takewhile(lambda dependency: dependency.kind != "Ledger", first)
@@ -338,7 +330,11 @@ def _is_only_a_cause(snapshot: Snapshot, finding: Finding) -> bool:
     """
     if finding.code == "CHANGED" and finding.facts.is_image_changed:  # a deployment would revert the image
         return False
-    if finding.code in ONLY_AS_CAUSE or finding.code == ROUNDS or is_pod_unreachable_from_gateway(finding):
+    if (
+        finding.code in list_codes("only-as-cause")
+        or finding.code == ROUNDS
+        or is_pod_unreachable_from_gateway(finding)
+    ):
         return True
     # a failed Kustomization affects a network, but the network's releases show no sign of it
     if not is_possible_cause(finding) or BY_CODE[finding.code].group == "cluster" or finding.kind == "Kustomization":
@@ -392,7 +388,7 @@ def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
 
 
 def _can_explain_own_object(candidate: Finding, finding: Finding) -> bool:
-    if finding.code == HUNG and candidate.code in _SIGNS_OF_HANG:
+    if finding.code == HUNG and candidate.code in list_codes("sign-of-hang"):
         return False
     if candidate.facts.is_guess and finding.facts.tls_secret:
         return False  # the problem is visible on the Secret itself

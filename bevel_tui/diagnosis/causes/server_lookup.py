@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from functools import lru_cache
 from itertools import chain
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.finding import has_no_remedy
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -19,10 +20,6 @@ from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import KubeService, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: codes of findings whose evidence is the tail of a client's log
-_CLIENT_FAILURES = frozenset(
-    {"FAB-BLOCK", "FAB-POLICY", "JOB-BACKOFF", "POD-CRASH", "POD-INIT", "POD-STALLED", "VLT-DENY"}
-)
 #: the API server is the client of webhooks [apiserver: NewCallWebhookError]
 _WEBHOOK_CALL = LazyRegex(r"\bcall(?:ing)? webhook\b")
 #: a host with a port, or in a URL
@@ -37,7 +34,7 @@ _WORD = LazyRegex(r"[a-z][a-z0-9-]+")
 
 def is_failing_client(finding: Finding) -> bool:
     """Return whether a container is failing with an error that a server may have caused."""
-    return finding.code in _CLIENT_FAILURES
+    return finding.code in list_codes("failing-client")
 
 
 def has_client_timed_out(finding: Finding) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.object_fields import (
     age,
     count_ready_pods,
@@ -27,8 +28,6 @@ ENDING = 120.0
 SETTLED = 30.0
 #: seconds by which an age may be too high, because timestamps are in whole seconds and a clock skew of 2 s is ignored
 _AGE_ERROR = 3.0
-#: codes of checks that fail during a rollout
-ANSWERS = frozenset({"GW-ROUTE", "NET-ANSWER", "NET-CLOSED", "SVC-NOEP", "TLS-SERVED"})
 #: codes of checks that received the wrong certificate
 WRONG_CERTIFICATE = frozenset({"tls-wrong-name", "tls-other-ca", "tls-expired"})
 
@@ -96,7 +95,7 @@ def is_rolling_out(snapshot: ClusterSnapshot, where: str, service: str) -> bool:
 
 def is_transient(snapshot: Snapshot, finding: Finding) -> bool:
     """Return whether a finding is a transient failure to connect to a component that is being replaced, in any cluster."""
-    if finding.code not in ANSWERS and not is_transient_connection_code(finding.code):
+    if finding.code not in list_codes("fails-in-rollout") and not is_transient_connection_code(finding.code):
         return False
     if finding.trace is not None and finding.trace.is_independent_of_node:
         return False

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.finding import propose_remedy
 from bevel_tui.diagnosis.knowledge.advice import CHART_VALUES, KEEP_IDENTITY
 from bevel_tui.diagnosis.messages.match_error_phrases import derive_from_statement, derive_option
@@ -47,24 +48,8 @@ def _derive_unreachable(quotation: QuotedMessage) -> Remedy | None:
 
 Derivation = Callable[[QuotedMessage], Remedy | None]
 
-#: codes of findings that quote a container's log
-_LOGS = frozenset({"JOB-BACKOFF", "POD-CRASH", "POD-INIT", "POD-LOG", "POD-STALLED"})
-#: codes of findings that quote Kubernetes or a controller; their evidence contains the full message
-_MESSAGES = frozenset(
-    {
-        "CONDITION",
-        "EVENT",
-        "HELM-FAILED",
-        "POD-RBAC",
-        "POD-SANDBOX",
-        "POD-STATE",
-        "PVC-PROV",
-        "MOUNT-FAIL",
-        "SVC-LBPEND",
-        "TLS-MISSING",
-        "WL-CREATE",
-    }
-)
+_LOGS = list_codes("quotes-log")
+_MESSAGES = list_codes("quotes-message")
 #: the first remedy wins, so the most specific derivations come first
 _DERIVATIONS: tuple[tuple[frozenset[str], Derivation], ...] = (
     (_LOGS | _MESSAGES, derive_permission),

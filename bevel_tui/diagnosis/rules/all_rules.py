@@ -1,138 +1,27 @@
-"""List all diagnosis rules, and apply them to a cluster.
-
-To add a rule, add its function to a list here, along with one fixture that triggers it and one that does not.
-"""
+"""Collect the rules that the modules declare with `cluster_rule` and `snapshot_rule`, and apply them to a cluster."""
 
 from __future__ import annotations
 
+from importlib import import_module
+
 from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.finding import Pending, Rule, WideRule, finish_finding
+from bevel_tui.diagnosis.finding import CLUSTER_RULES, SNAPSHOT_RULES, Pending, finish_finding
 from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes
-from bevel_tui.diagnosis.rules import (
-    api_access,
-    certificate_rules,
-    cluster_rules,
-    controller_failures,
-    exposure,
-    failing_containers,
-    flux,
-    helm,
-    images,
-    ip_family,
-    isolated_nodes,
-    job_failures,
-    load_balancers,
-    log_patterns,
-    manual_changes,
-    missing_objects,
-    monitoring,
-    network_policies,
-    outages,
-    reachability,
-    running_logs,
-    scheduling,
-    services_and_gateways,
-    stalled_containers,
-    storage,
-    vault,
-    waiting_gateways,
-    workloads,
-)
+from bevel_tui.diagnosis.rules import api_access, waiting_gateways
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-RULES: tuple[Rule, ...] = (
-    images.report_image_problems,
-    failing_containers.report_tiny_memory_limits,
-    missing_objects.report_configuration_errors,
-    job_failures.report_failed_jobs,
-    job_failures.report_lingering_sidecars,
-    scheduling.report_unschedulable_pods,
-    scheduling.report_unprocessed_pods,
-    scheduling.report_gated_pods,
-    storage.report_missing_classes,
-    workloads.report_unmanaged_workloads,
-    workloads.report_rejected_pod_creations,
-    workloads.report_failed_webhook_calls,
-    missing_objects.report_missing_volume_sources,
-    missing_objects.report_missing_accounts,
-    missing_objects.report_volume_errors,
-    missing_objects.report_missing_claims,
-    storage.report_reserved_volumes,
-    storage.report_unprovisioned_claims,
-    storage.report_bypassed_scheduler,
-    storage.report_failed_resizes,
-    controller_failures.report_controllers_without_pods,
-    controller_failures.report_failed_helpers,
-    controller_failures.report_missing_zones,
-    stalled_containers.report_stalled_containers,
-    log_patterns.report_log_problems,
-    running_logs.report_running_logs,
-    network_policies.report_isolated_pods,
-    network_policies.report_blocked_dns,
-    failing_containers.report_failing_containers,
-    failing_containers.report_unready_pods,
-    failing_containers.report_sandbox_errors,
-    failing_containers.report_removed_pods,
-    workloads.report_stuck_workloads,
-    workloads.report_zero_replicas,
-    load_balancers.report_pending_balancers,
-    load_balancers.report_balancers_without_nodes,
-    load_balancers.report_outdated_balancers,
-    load_balancers.report_unannounced_addresses,
-    load_balancers.report_http_probes,
-    services_and_gateways.report_missing_endpoints,
-    services_and_gateways.report_dead_gateways,
-    services_and_gateways.report_stopped_controllers,
-    services_and_gateways.report_missing_ingress_classes,
-    services_and_gateways.report_missing_backends,
-    services_and_gateways.report_ignored_routes,
-    services_and_gateways.report_unpublished_routes,
-    services_and_gateways.report_unmatched_ambassador_ids,
-    services_and_gateways.report_port_conflicts,
-    services_and_gateways.report_refused_routes,
-    services_and_gateways.report_host_conflicts,
-    services_and_gateways.report_missing_external_dns,
-    services_and_gateways.report_conflicting_gateways,
-    certificate_rules.report_missing_certificates,
-    manual_changes.report_changed_objects,
-    helm.report_failed_releases,
-    flux.report_flux_problems,
-    vault.report_vault_problems,
-    cluster_rules.report_node_problems,
-    cluster_rules.report_unapproved_certificates,
-    cluster_rules.report_terminating_namespaces,
-    cluster_rules.report_dead_webhooks,
-    cluster_rules.report_crd_problems,
-    cluster_rules.report_stopped_dns,
-    ip_family.report_ipv6_only,
-    monitoring.report_unselected_monitors,
-    monitoring.report_missing_monitors,
-    api_access.report_degraded_access,
-)
+#: The order only matters if two modules report the same code for the same object.
+_MODULES = (
+    "images", "missing_objects", "job_failures", "scheduling", "storage", "workloads", "controller_failures",
+    "stalled_containers", "log_patterns", "running_logs", "network_policies", "failing_containers", "load_balancers",
+    "services_and_gateways", "certificate_rules", "manual_changes", "helm", "flux", "vault", "cluster_rules",
+    "ip_family", "monitoring", "api_access", "outages", "isolated_nodes", "reachability", "exposure", "shortages",
+)  # fmt: skip
+_MODULE_NAMES = [import_module(f"{__package__}.{name}").__name__ for name in _MODULES]
+RULES = sorted(CLUSTER_RULES, key=lambda rule: _MODULE_NAMES.index(rule.__module__))
 
-#: rules that need the snapshots of all clusters
-MULTI_CLUSTER_RULES: tuple[WideRule, ...] = (
-    api_access.report_duplicate_clusters,
-    api_access.report_shared_domains,
-    certificate_rules.report_expiring_certificates,
-    certificate_rules.report_wrong_names,
-    services_and_gateways.report_shared_owners,
-    load_balancers.report_wrong_service_types,
-    failing_containers.report_failed_nodes,
-    outages.report_health,
-    isolated_nodes.report_isolated_nodes,
-    isolated_nodes.report_dns_failures,
-    reachability.report_failed_checks,
-    reachability.report_ledger_problems,
-    reachability.report_lagging_nodes,
-    services_and_gateways.report_unserved_classes,
-    exposure.report_exposed_organizations,
-    helm.report_failed_run,
-    helm.report_missing_releases,
-    helm.report_deleted_objects,
-    helm.report_jobs_without_result,
-)
+MULTI_CLUSTER_RULES = sorted(SNAPSHOT_RULES, key=lambda rule: _MODULE_NAMES.index(rule.__module__))
 
 
 #: groups whose findings apply to the whole cluster, regardless of the object's namespace

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, locate_cluster
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, locate_cluster, snapshot_rule
 from bevel_tui.diagnosis.preflight.access import RENEW_CERTIFICATE, TRUST_SERVER, describe_same_cluster
 from bevel_tui.locations import find_local_kubeconfig
 from bevel_tui.records.commands import kubectl
@@ -99,6 +99,7 @@ def report_missing_access(cluster: ClusterSnapshot) -> Iterator[Finding]:
     yield locate_cluster(name).report(code, cause, remedy, command=command, evidence=evidence)
 
 
+@cluster_rule
 def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report a slow API server, clock skew, an old Kubernetes version, and resource kinds that cannot be read."""
     access = cluster.access
@@ -141,6 +142,7 @@ def _report_unreadable_kinds(cluster: ClusterSnapshot) -> Finding:
     return locate_cluster(cluster.cluster).report("RBAC-READ", cause, remedy, command=command, evidence=errors[:3])
 
 
+@snapshot_rule
 def report_duplicate_clusters(snapshot: Snapshot) -> Iterator[Finding]:
     """Report CTX-SAME if two contexts point to the same cluster, based on the UID of the kube-system namespace."""
     first: dict[str, str] = {}
@@ -156,6 +158,7 @@ def report_duplicate_clusters(snapshot: Snapshot) -> Iterator[Finding]:
             first[uid] = cluster.cluster
 
 
+@snapshot_rule
 def report_shared_domains(snapshot: Snapshot) -> Iterator[Finding]:
     """Report DNS-SHARED if two clusters have the same domain, even in different networks."""
     first: dict[str, tuple[str, str]] = {}

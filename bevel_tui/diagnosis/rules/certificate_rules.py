@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from bevel_tui.diagnosis.certificate_list import SOON, expiry, find_certificate_rules, find_namespace_owner, format_day
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, locate, may_be_created
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, locate, may_be_created, snapshot_rule
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy, is_known_error
@@ -34,6 +34,7 @@ _REPLACE_CERTIFICATE = RenewalAdvice("Request a new certificate, and store it in
 _VAULT = LazyRegex(r"(?m)^vault:\s*$")
 
 
+@snapshot_rule
 def report_expiring_certificates(snapshot: Snapshot) -> Iterator[Finding]:
     """Report each expired certificate (TLS-EXPIRED), and the certificates that expire soon (TLS-EXPIRING).
 
@@ -64,6 +65,7 @@ def _report_certificates(code: str, snapshot: Snapshot, certificates: list[Certi
     )
 
 
+@cluster_rule
 def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report TLS-MISSING for routes whose TLS Secret does not exist."""
     for kind, route, secret, _ in _list_tls_secrets(snapshot):
@@ -93,6 +95,7 @@ def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> 
         )
 
 
+@snapshot_rule
 def report_wrong_names(snapshot: Snapshot) -> Iterator[Finding]:
     """Report TLS-NAMES for each route whose certificate does not cover all of its hosts."""
     for cluster in snapshot.clusters:

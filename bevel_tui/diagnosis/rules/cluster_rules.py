@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, abbreviate, locate, locate_cluster
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, abbreviate, cluster_rule, locate, locate_cluster
 from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
 from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -45,6 +45,7 @@ _NODE_PROBLEMS = {
 }
 
 
+@cluster_rule
 def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report unhealthy or uninitialized nodes, and a cluster whose nodes are all cordoned.
 
@@ -114,6 +115,7 @@ def _report_uninitialized_node(snapshot: ClusterSnapshot, node: KubeObject) -> I
 _KUBELET_SIGNERS = frozenset({"kubernetes.io/kube-apiserver-client-kubelet", "kubernetes.io/kubelet-serving"})
 
 
+@cluster_rule
 def report_unapproved_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report NODE-CERT if nodes are not ready while kubelet certificate requests are waiting for approval."""
     requests = _list_unapproved_requests(snapshot)
@@ -153,6 +155,7 @@ def _describe_taint_owner(taint: str) -> str:
     return "Cluster API" if "cluster.x-k8s.io" in taint else f"the agent for {taint.partition('/')[0]}"
 
 
+@cluster_rule
 def report_terminating_namespaces(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report NS-TERMINATING for namespaces that are stuck terminating, based on their status conditions."""
     for space in snapshot.of("Namespace"):
@@ -211,6 +214,7 @@ def _explain_blocked_deletion(kind: str, message: str, space: str) -> tuple[str,
     return cause, remedy, f"get namespace {space} -o jsonpath={{.status.conditions}}"
 
 
+@cluster_rule
 def report_dead_webhooks(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WH-DOWN for webhooks with ``failurePolicy: Fail`` whose Service has no ready endpoints."""
     for kind, config in list_objects(snapshot, WEBHOOK_KINDS):
@@ -263,6 +267,7 @@ def _has_failed_call(snapshot: ClusterSnapshot, hook: str) -> bool:
     return any(error_text in e.message for e in snapshot.of("Event") if e.reason == "FailedCreate")
 
 
+@cluster_rule
 def report_crd_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report CRDs that are not established (CRD-NOTREADY) or whose conversion webhook is down (CRD-CONVERSION)."""
     for definition in snapshot.of("CustomResourceDefinition"):
@@ -323,6 +328,7 @@ def _count_ready_endpoints(snapshot: ClusterSnapshot) -> Counter[tuple[str | Non
     )
 
 
+@cluster_rule
 def report_stopped_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report CLUSTER-DNS if a Deployment labelled ``k8s-app=kube-dns`` in kube-system has no available pods."""
     for deployment in list_stopped_name_servers(snapshot):

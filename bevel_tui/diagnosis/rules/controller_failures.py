@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, locate
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, locate
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, UNKNOWN_EVENT
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -36,6 +36,7 @@ _ZONES = LazyRegex(
 )
 
 
+@cluster_rule
 def report_controllers_without_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WL-CREATE for Deployments with a ReplicaFailure condition outside the networks' namespaces.
 
@@ -81,6 +82,7 @@ def _list_failed_helpers(snapshot: ClusterSnapshot) -> list[Pod]:
     return list(filter(is_failed_helper, snapshot.of("Pod")))
 
 
+@cluster_rule
 def report_failed_helpers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report PVC-PROV for the failed helper pods of pending claims."""
     for claim in snapshot.of("PersistentVolumeClaim"):
@@ -97,6 +99,7 @@ def report_failed_helpers(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
             )
 
 
+@cluster_rule
 def report_missing_zones(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-LOG if external-dns skips a network's records because it cannot find a matching zone."""
     if not any(actor.role == "records" for actor in list_actors(snapshot)):

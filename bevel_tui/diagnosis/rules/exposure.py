@@ -7,13 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem
+from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.records.commands import parse_command
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 
 
+@snapshot_rule
 def report_exposed_organizations(snapshot: Snapshot) -> Iterator[Finding]:
     """Report one finding per organization that combines all of its failed exposure checks and warnings."""
     exposures = (c for c in snapshot.checks if c.category == "exposure" and c.status in {"warning", "failed"})

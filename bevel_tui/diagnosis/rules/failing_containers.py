@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.finding import Pending, end_sentence, locate
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, end_sentence, locate, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN, compose_advice, load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -87,6 +87,7 @@ _SIGNALS = {
 }
 
 
+@cluster_rule
 def report_failing_containers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report containers that crash, run out of memory or cannot start (POD-CRASH, POD-INIT, POD-OOM, POD-START)."""
     # init containers may be waiting for keys or certificates that have not been created yet
@@ -97,6 +98,7 @@ def report_failing_containers(snapshot: ClusterSnapshot, pending: Pending) -> It
             yield finding.model_copy(update={"severity": "info"}) if may_wait else finding
 
 
+@snapshot_rule
 def report_failed_nodes(snapshot: Snapshot) -> Iterator[Finding]:
     """Report a ledger node's container after its first failure, unless it may just be waiting for other objects."""
     for state in (state for network in snapshot.networks for state in _list_down_nodes(snapshot, network)):
@@ -412,6 +414,7 @@ _RECOVERY_SECONDS = 45.0
 _REPEATED_KILLS = 3
 
 
+@cluster_rule
 def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-PROBE and POD-LIVENESS for running pods whose probes are failing."""
     for pod in snapshot.of("Pod"):
@@ -467,6 +470,7 @@ def _extract_probe_result(message: str) -> str:
     return extract_core_message(re.sub(r"^\w+ probe (?:failed|errored)[^:]*: ", "", message))
 
 
+@cluster_rule
 def report_sandbox_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-SANDBOX for pods that have no sandbox and a FailedCreatePodSandBox event."""
     for pod in snapshot.of("Pod"):
@@ -480,6 +484,7 @@ def report_sandbox_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
                 )
 
 
+@cluster_rule
 def report_removed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report pods that were evicted (POD-EVICT) or are stuck terminating (POD-TERMINATING)."""
     for pod in snapshot.of("Pod"):
@@ -518,6 +523,7 @@ def _report_terminating_pod(snapshot: ClusterSnapshot, pod: Pod, overdue: float)
 _MINIMUM_MEMORY = 4 * 2**20
 
 
+@cluster_rule
 def report_tiny_memory_limits(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-CFG for failing containers whose memory limit is so small that its unit is probably wrong.
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.finding import Pending, has_no_remedy, locate
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, has_no_remedy, locate
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message, find_meaning
 from bevel_tui.diagnosis.object_fields import identify_object, quote
@@ -62,6 +62,7 @@ def list_kustomizations(snapshot: ClusterSnapshot) -> list[ObjectRef]:
     return list(dict.fromkeys(refs))
 
 
+@cluster_rule
 def report_flux_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report FLUX-NOTREADY for objects with Ready=False, unless they are still progressing.
 

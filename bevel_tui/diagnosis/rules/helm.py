@@ -4,7 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, abbreviate, advise_rollback, locate
+from bevel_tui.diagnosis.finding import (
+    ClusterItem,
+    Pending,
+    abbreviate,
+    advise_rollback,
+    cluster_rule,
+    locate,
+    snapshot_rule,
+)
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
@@ -53,6 +61,7 @@ _REPAIR_WITH_HELM = (
 _PENDING = {"pending-install", "pending-upgrade", "pending-rollback", "uninstalling"}
 
 
+@cluster_rule
 def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report releases that are stuck in a pending state (HELM-PENDING) or have failed (HELM-FAILED)."""
     for release in snapshot.releases:
@@ -108,6 +117,7 @@ def _choose_repair(release: ReleaseState, command: ShellCommand | None) -> Shell
     return command or ShellCommand("helm", ("status", release.name), release.namespace)
 
 
+@snapshot_rule
 def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
     """Report HELM-MISSING if planned releases are missing and no deployment is running.
 
@@ -231,6 +241,7 @@ def _has_no_release(snapshot: Snapshot, network: NetworkFacts, organization: str
     return bool(steps)
 
 
+@snapshot_rule
 def report_failed_run(snapshot: Snapshot) -> Iterator[Finding]:
     """Report RUN-FAILED if the last deployment failed and at least one planned release is still missing.
 
@@ -287,6 +298,7 @@ def _report_lost_organization(missing: Sequence[SnapshotStep]) -> Finding:
     )
 
 
+@snapshot_rule
 def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
     """Report HELM-GONE for objects that were deleted after they were deployed.
 
@@ -343,6 +355,7 @@ def _report_incomplete_release(
 _RESULT_GRACE_SECONDS = 60.0
 
 
+@snapshot_rule
 def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
     """Report JOB-NO-RESULT if a release's Jobs have completed without leaving the objects they should create.
 

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.diagnosis.finding import Pending, locate
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY, compose_advice, load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, find_meaning, report_message
@@ -38,6 +38,7 @@ _SUPPORTING_IMAGE = LazyRegex(
 _TRANSIENT_SECONDS = 300.0
 
 
+@cluster_rule
 def report_image_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report containers that are waiting because their image cannot be pulled or used.
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, locate_cluster
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate_cluster
 from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.preflight.facts import read_snapshot
 from bevel_tui.diagnosis.preflight.ip_family import check_ip_family
@@ -16,6 +16,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 _STARTUP_SECONDS = 120.0
 
 
+@cluster_rule
 def report_ipv6_only(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report CLUSTER-IPV6 if the cluster is IPv6-only and a running pod is not ready.
 

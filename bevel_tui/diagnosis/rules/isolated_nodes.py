@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem
+from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.object_fields import list_stopped_name_servers
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
@@ -17,6 +17,7 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 ISOLATED = "LEDGER-ISOLATED"
 
 
+@snapshot_rule
 def report_isolated_nodes(snapshot: Snapshot) -> Iterator[Finding]:
     """Report LEDGER-ISOLATED for each node without peers, unless a partition explains it."""
     for network in snapshot.networks:
@@ -52,6 +53,7 @@ def _report_isolation(network: NetworkFacts, state: NodeState) -> Finding:
     return pod.report(ISOLATED, cause, remedy, command=command, evidence=evidence, facts=Facts(names_node=True))
 
 
+@snapshot_rule
 def report_dns_failures(snapshot: Snapshot) -> Iterator[Finding]:
     """Report CLUSTER-DNS without the usual grace period if the cluster's nodes have already lost contact."""
     affected = {name for network in snapshot.networks for name in evaluate_health(snapshot, network).dns_failures}

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, locate
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, locate
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN
 from bevel_tui.diagnosis.logs.log_lines import select_error_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
@@ -24,6 +24,7 @@ _REASONS = {
 }
 
 
+@cluster_rule
 def report_failed_jobs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report Jobs that have the Failed condition (BackoffLimitExceeded, DeadlineExceeded or PodFailurePolicy)."""
     for job in snapshot.of("Job"):
@@ -75,6 +76,7 @@ def _find_memory_kill(snapshot: ClusterSnapshot, pods: list[Pod]) -> Finding | N
 _SIDECAR_GRACE_SECONDS = 120.0
 
 
+@cluster_rule
 def report_lingering_sidecars(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report JOB-HELD if a Job's containers have succeeded, but an injected sidecar is still running."""
     for pod in snapshot.of("Pod"):

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from functools import partial
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.finding import Pending, locate
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate, snapshot_rule
 from bevel_tui.diagnosis.messages.kubernetes_messages import report_message
 from bevel_tui.diagnosis.object_fields import (
     age,
@@ -46,6 +46,7 @@ _ADVERTISEMENTS = ("L2Advertisement", "BGPAdvertisement")
 METALLB_KINDS = ("IPAddressPool", *_ADVERTISEMENTS)
 
 
+@cluster_rule
 def report_pending_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report SVC-LBPEND for load balancers that have no address.
 
@@ -80,6 +81,7 @@ def _report_silent_balancer(snapshot: ClusterSnapshot, service: KubeService, eff
     return report(f"{effect}.", remedy, command=kubectl(service.namespace, f"describe service {service.name}"))
 
 
+@snapshot_rule
 def report_wrong_service_types(snapshot: Snapshot) -> Iterator[Finding]:
     """Report SVC-LBPEND for a gateway that has no address because its Service is of the wrong type."""
     for check in snapshot.checks:
@@ -115,6 +117,7 @@ def _list_balancer_errors(snapshot: ClusterSnapshot, service: KubeService) -> li
     return [message for message in messages if message]
 
 
+@cluster_rule
 def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report SVC-NONODE for load balancers that have an address, if every node is excluded from load balancing.
 
@@ -134,6 +137,7 @@ def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) 
         )
 
 
+@cluster_rule
 def report_outdated_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report SVC-LBSYNC for load balancers that have an address, but whose most recent update failed.
 
@@ -161,6 +165,7 @@ def _list_scheduling_errors(snapshot: ClusterSnapshot, service: ObjectRef) -> li
     return list(dict.fromkeys(reasons))
 
 
+@cluster_rule
 def report_unannounced_addresses(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report SVC-NOTRAFFIC if MetalLB has address pools but no advertisements.
 
@@ -180,6 +185,7 @@ def report_unannounced_addresses(snapshot: ClusterSnapshot, pending: Pending) ->
         )
 
 
+@cluster_rule
 def report_http_probes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report SVC-NOTRAFFIC if Azure's health probe requests ``/``, for which gateways return 404.
 

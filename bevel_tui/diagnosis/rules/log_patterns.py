@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator
 from functools import cache
 
-from bevel_tui.diagnosis.finding import Pending, extend_cause, locate
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, extend_cause, locate
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -73,6 +73,7 @@ def list_log_entries() -> tuple[Entry, ...]:
     return (*load_table("failing_logs"), *platform_entries, *load_table("failing_logs_general"))
 
 
+@cluster_rule
 def report_log_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report known problems in the logs of failing containers."""
     for pod in snapshot.of("Pod") if snapshot.logs else ():

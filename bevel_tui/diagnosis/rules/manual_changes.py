@@ -12,7 +12,7 @@ from functools import reduce
 from itertools import chain
 from typing import Literal
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule
 from bevel_tui.diagnosis.object_fields import list_mounted_objects, workload_of
 from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
 from bevel_tui.records.commands import ShellCommand, build_rollback, kubectl
@@ -42,6 +42,7 @@ _WORKLOAD_RELATED_KINDS = frozenset({*WORKLOADS, "ConfigMap", "Secret", "Service
 _GATEWAY_KINDS = {*_ROUTING_KINDS, *_WORKLOAD_RELATED_KINDS, "ServiceAccount", "Role", "RoleBinding", "ClusterRole", "ClusterRoleBinding"}  # fmt: skip
 
 
+@cluster_rule
 def report_changed_objects(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report each changed object, with the command that restores it."""
     for change in snapshot.changed:

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import takewhile
 
-from bevel_tui.diagnosis.finding import Pending, locate, may_be_created
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate, may_be_created
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, is_bare_timeout, report_message
 from bevel_tui.diagnosis.object_fields import (
@@ -47,6 +47,7 @@ _CHECK_INSTALLATION_GUIDE = (
 )
 
 
+@cluster_rule
 def report_configuration_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report containers that are waiting with the reason CreateContainerConfigError or CreateContainerError.
 
@@ -132,6 +133,7 @@ QUIET = 10.0
 _MOUNTED = {"Pulling", "Pulled", "Created", "Started"}
 
 
+@cluster_rule
 def report_missing_accounts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report SA-MISSING for workloads that cannot create pods because their ServiceAccount does not exist."""
     for kind, workload, events in list_failed_creations(snapshot):
@@ -163,6 +165,7 @@ def _list_volume_events(snapshot: ClusterSnapshot, pod: Pod) -> list[KubeEvent]:
     return sorted(events, key=lambda event: is_bare_timeout(event.message))
 
 
+@cluster_rule
 def report_volume_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report MOUNT-FAIL and POD-ATTACH for pending pods with recent volume errors."""
     for pod in snapshot.of("Pod"):
@@ -187,6 +190,7 @@ def _report_volume_error(snapshot: ClusterSnapshot, pod: Pod) -> Finding | None:
     return None
 
 
+@cluster_rule
 def report_missing_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report PVC-MISSING if a pod cannot be scheduled because its claim does not exist."""
     for pod in snapshot.of("Pod"):
@@ -225,6 +229,7 @@ def _is_stateful_set_claim(snapshot: ClusterSnapshot, pod: Pod, claim: str) -> b
     return owner is not None and any(f"{template.name}-{pod.name}" == claim for template in owner.claim_templates)
 
 
+@cluster_rule
 def report_missing_volume_sources(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-MOUNT for pods that are waiting to mount a missing Secret or ConfigMap."""
     for pod in snapshot.of("Pod"):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, locate
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, locate
 from bevel_tui.platforms.common.monitoring.monitoring_chart import NAME, RELEASE
 from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.findings import Finding
@@ -18,6 +18,7 @@ _SELECTED_KINDS = {
 }
 
 
+@cluster_rule
 def report_unselected_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report MON-SELECTOR if no Prometheus in the cluster selects an organization's ServiceMonitor or PrometheusRule.
 
@@ -43,6 +44,7 @@ def report_unselected_monitors(snapshot: ClusterSnapshot, pending: Pending) -> I
             )
 
 
+@cluster_rule
 def report_missing_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report MON-MISSING for a monitoring release that was installed before the Prometheus operator."""
     if not snapshot.of("Prometheus") or not snapshot.knows("ServiceMonitor"):

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from itertools import chain
 
-from bevel_tui.diagnosis.finding import Pending, abbreviate, locate
+from bevel_tui.diagnosis.finding import Pending, abbreviate, cluster_rule, locate
 from bevel_tui.diagnosis.object_fields import find_selecting_service, find_service_pods
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
@@ -21,6 +21,7 @@ _PEER_PORTS = (30303, 30333)
 _PEER_PORT_NAMES = ("rlpx", "pc-p2p", "p2p")
 
 
+@cluster_rule
 def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report NET-POLICY for policies that block all incoming connections to pods behind a Service."""
     isolated: dict[tuple[str | None, str], tuple[KubeObject, list[str]]] = {}
@@ -49,6 +50,7 @@ def _find_isolating_policy(snapshot: ClusterSnapshot, pod: Pod) -> KubeObject | 
     return policies[0] if find_selecting_service(snapshot, pod.namespace, pod.labels) else None
 
 
+@cluster_rule
 def report_blocked_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report NET-EGRESS for policies that block DNS queries from the pods they select."""
     for policy in snapshot.of("NetworkPolicy"):

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import chain
 
-from bevel_tui.diagnosis.finding import ClusterItem
+from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.health import joined_chain
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, join_node_names
@@ -115,6 +115,7 @@ _STAGE_PROBLEMS = {
 }
 
 
+@snapshot_rule
 def report_health(snapshot: Snapshot) -> Iterator[Finding]:
     """Report ledgers that are not accepting transactions, and broken links that no Kubernetes object reveals."""
     for network in snapshot.networks:

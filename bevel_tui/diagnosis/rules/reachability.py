@@ -6,8 +6,9 @@ from collections.abc import Iterable, Iterator
 from fnmatch import fnmatch
 from functools import partial
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, may_be_lost_behind_gateway, read_check_facts
-from bevel_tui.diagnosis.finding import ClusterItem, advise_rollback, extend_cause, propose_remedy
+from bevel_tui.diagnosis.finding import ClusterItem, advise_rollback, extend_cause, propose_remedy, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNOWN
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -17,7 +18,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import find_service_pods, quote
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, find_program, list_filters
 from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
-from bevel_tui.diagnosis.relations.rollouts import ANSWERS, has_newly_settled_pod, list_blamed_services
+from bevel_tui.diagnosis.relations.rollouts import has_newly_settled_pod, list_blamed_services
 from bevel_tui.diagnosis.rules.dependencies import is_address, list_node_services, locate_finding, locate_node
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
 from bevel_tui.platforms.registry import PLATFORMS
@@ -105,6 +106,7 @@ _RESET_ROUNDS = (
 _MAX_QUOTED_FAILURES = 3
 
 
+@snapshot_rule
 def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
     """Report one finding for each object with failed checks.
 
@@ -216,7 +218,7 @@ def is_outdated(snapshot: Snapshot, result: CheckResult, seconds_ago: float) -> 
     when the diagnosis still treats the failure as part of a rollout.
     """
     code = choose_finding_code(result)
-    if code not in ANSWERS or (result.trace is not None and result.trace.is_independent_of_node):
+    if code not in list_codes("fails-in-rollout") or (result.trace is not None and result.trace.is_independent_of_node):
         return False
     services = list_blamed_services(snapshot, result.cluster, _list_blames(_locate_check(snapshot, result, code)))
     return any(has_newly_settled_pod(*service, within=seconds_ago) for service in services)
@@ -328,6 +330,7 @@ def find_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
             yield _report_results(snapshot, "LEDGER-BEHIND", _locate_check(snapshot, result, "LEDGER-BEHIND"), [result])
 
 
+@snapshot_rule
 def report_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
     """Report lagging nodes whose logs contain warnings or errors, unless `Health` already has a broken link for them."""
     links = [link for network in snapshot.networks for link in evaluate_health(snapshot, network).broken_links]
@@ -414,6 +417,7 @@ def _name_address(address: str, port: int | None, endpoints: Iterable[PlannedEnd
     return hosts.pop()
 
 
+@snapshot_rule
 def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
     """Report LEDGER-* findings from the block heights and peer counts that the checks recorded.
 

@@ -11,7 +11,7 @@ from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from itertools import product
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import Pending, end_sentence, extend_cause, locate
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, end_sentence, extend_cause, locate
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, UNKNOWN
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
@@ -111,6 +111,7 @@ class _KnownLine(NamedTuple):
 _EvaluatedLog = tuple[tuple[str, ...], _KnownLine | None]
 
 
+@cluster_rule
 def report_running_logs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report known problems in the logs of ready pods, and of running containers that share a pod with a failing one."""
     shared: dict[tuple[str, str | None], list[tuple[Pod, _KnownLine]]] = {}

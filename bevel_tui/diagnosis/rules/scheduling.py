@@ -13,7 +13,7 @@ from dataclasses import replace
 from itertools import combinations
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import Pending, locate
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import extract_message, is_failure, split_count
@@ -75,6 +75,7 @@ _DECLARE_RESOURCES = (
 _VOLUME_AFFINITY = LazyRegex(r"volume node affinity conflict|PersistentVolume's node affinity|no available volume zone")
 
 
+@cluster_rule
 def report_unschedulable_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report pods that cannot be scheduled because no node fits, or because the scheduler or an extender failed."""
     for pod in snapshot.of("Pod"):
@@ -183,6 +184,7 @@ def _list_reasons(message: str) -> list[str]:
     return [reason for reason in reasons if not _CONTROL_PLANE.search(reason)] or reasons
 
 
+@cluster_rule
 def report_unprocessed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report pending pods that no scheduler has processed, meaning that they have no node, conditions or events."""
     for pod in snapshot.of("Pod"):
@@ -218,6 +220,7 @@ def find_custom_scheduler(pod: Pod) -> str:
     return "" if name == "default-scheduler" else name
 
 
+@cluster_rule
 def report_gated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report pods that are held back by scheduling gates that no controller has removed."""
     for pod in snapshot.of("Pod"):

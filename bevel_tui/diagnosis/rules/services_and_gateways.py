@@ -9,7 +9,15 @@ from collections.abc import Iterator, Mapping
 from itertools import combinations
 from math import inf
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, end_sentence, locate, may_be_created
+from bevel_tui.diagnosis.finding import (
+    ClusterItem,
+    Pending,
+    cluster_rule,
+    end_sentence,
+    locate,
+    may_be_created,
+    snapshot_rule,
+)
 from bevel_tui.diagnosis.object_fields import (
     age,
     events_about,
@@ -52,6 +60,7 @@ _GATEWAYS = {
 }
 
 
+@cluster_rule
 def report_missing_endpoints(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report SVC-NOEP and SVC-SELECTOR for Services that have had no ready endpoints for longer than a normal startup."""
     if not snapshot.knows("EndpointSlice") or not snapshot.knows("Pod"):
@@ -101,6 +110,7 @@ def _selects_workload(snapshot: ClusterSnapshot, service_namespace: str | None, 
     return not all(snapshot.knows(kind) for kind in ("StatefulSet", "Deployment"))
 
 
+@cluster_rule
 def report_dead_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-DOWN for gateways that have no available pods."""
     for kind, workload in list_objects(snapshot, ("Deployment", "DaemonSet")):
@@ -133,6 +143,7 @@ def _measure_time_since_change(snapshot: ClusterSnapshot, workload: KubeObject) 
 _CONTROLLER_ROLES = {"ingress": ("GW-DOWN", "serves"), "records": ("DNS-EXTERNAL", "creates the DNS records for")}
 
 
+@cluster_rule
 def report_stopped_controllers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-DOWN or DNS-EXTERNAL if a controller outside the network's namespaces has no ready pods.
 
@@ -157,6 +168,7 @@ def report_stopped_controllers(snapshot: ClusterSnapshot, pending: Pending) -> I
             )
 
 
+@cluster_rule
 def report_missing_ingress_classes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report ING-CLASS for Ingresses that refer to an IngressClass that does not exist."""
     classes = {entry.name for entry in snapshot.of("IngressClass")}
@@ -178,6 +190,7 @@ def report_missing_ingress_classes(snapshot: ClusterSnapshot, pending: Pending) 
 _HAPROXY_CONTROLLER = "haproxy-ingress.github.io/controller"
 
 
+@snapshot_rule
 def report_unserved_classes(snapshot: Snapshot) -> Iterator[Finding]:
     """Report ING-CONTROLLER if the IngressClass of a network's gateway is assigned to a different controller."""
     for cluster, ingress_class in _list_haproxy_classes(snapshot):
@@ -205,6 +218,7 @@ def _list_haproxy_classes(snapshot: Snapshot) -> Iterator[tuple[ClusterSnapshot,
                     yield cluster, obj
 
 
+@cluster_rule
 def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report ING-IGNORED for Ingresses that have no address and that no controller appears to be serving.
 
@@ -251,6 +265,7 @@ def _report_unserved_route(snapshot: ClusterSnapshot, route: KubeObject, program
     )
 
 
+@cluster_rule
 def report_unpublished_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report ING-IGNORED for Ingresses that have no address for external-dns to publish.
 
@@ -275,6 +290,7 @@ def _has_controller_event(snapshot: ClusterSnapshot, ingress: KubeObject) -> boo
     return any("Certificate" not in event.reason for event in events_about(snapshot, ingress, "Ingress"))
 
 
+@cluster_rule
 def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-CONFLICT if two TCPMappings route the same port and host to different Services."""
     first_routes: dict[tuple[str, str], KubeObject] = {}
@@ -292,6 +308,7 @@ def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
             )
 
 
+@cluster_rule
 def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-REFUSED for Gateway API routes that their Gateway has not accepted."""
     for kind, obj in list_objects(snapshot, GATEWAY_API_ROUTES):
@@ -304,6 +321,7 @@ def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
                 yield item.report("GW-REFUSED", cause, advise_listener(route), command=item.kubectl("describe"))
 
 
+@cluster_rule
 def report_host_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-CONFLICT if two Ingresses of the same class route the same host and path to different Services.
 
@@ -348,6 +366,7 @@ def _report_host_conflict(
     )
 
 
+@cluster_rule
 def report_missing_backends(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report ING-BACKEND and GW-BACKEND for the first missing Service of each route."""
     for kind, route in list_objects(snapshot, ("Ingress", "Mapping", "TCPMapping", *GATEWAY_API_ROUTES)):
@@ -380,6 +399,7 @@ def _is_namespace_visible(snapshot: ClusterSnapshot, namespace: str) -> bool:
     return any(obj.namespace == namespace for obj in objects) or is_missing(snapshot, "Namespace", None, namespace)
 
 
+@cluster_rule
 def report_missing_external_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report DNS-NOEXT if a Service has external-dns annotations, but the cluster is not running external-dns.
 
@@ -418,6 +438,7 @@ _DEFAULT_ID = "default"
 _ANY_ID = "_automatic_"
 
 
+@cluster_rule
 def report_conflicting_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report GW-RIVALS if two running Deployments of Emissary or the Edge Stack have the same ambassador_id."""
     first: dict[str, Workload] = {}
@@ -440,6 +461,7 @@ def report_conflicting_gateways(snapshot: ClusterSnapshot, pending: Pending) -> 
         )
 
 
+@cluster_rule
 def report_unmatched_ambassador_ids(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report ING-IGNORED for Emissary objects whose ambassador_id does not match any gateway.
 
@@ -477,6 +499,7 @@ def _find_router(deployment: Workload) -> str:
     return program if program in _ROUTERS else ""
 
 
+@snapshot_rule
 def report_shared_owners(snapshot: Snapshot) -> Iterator[Finding]:
     """Report DNS-OWNER if external-dns has the same owner ID in two clusters, and their domain filters overlap."""
     reported_clusters: set[str] = set()

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import ClusterItem, abbreviate
+from bevel_tui.diagnosis.finding import ClusterItem, abbreviate, snapshot_rule
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_all_path_pods
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.object_fields import list_claim_names
@@ -47,6 +47,7 @@ class LimitShare(NamedTuple):
         return self.share is not None and self.share >= _EXHAUSTED[self.resource]
 
 
+@snapshot_rule
 def report_shortages(snapshot: Snapshot) -> Iterator[Finding]:
     """Report NODE-NOTREADY, NODE-CPU, PVC-FULL and POD-LIMIT for the pods on broken paths."""
     pods = list_all_path_pods(snapshot)

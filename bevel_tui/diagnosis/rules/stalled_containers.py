@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.finding import Pending, locate
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import (
@@ -76,6 +76,7 @@ def _find_repeated_error(counted_lines: Sequence[str]) -> str:
     return next(filter(_SCRIPT_ERROR.search, loop), find_main_error(warnings))
 
 
+@cluster_rule
 def report_stalled_containers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report POD-STALLED for overdue containers that keep logging the same error."""
     for pod, container in find_overdue_containers(snapshot):

@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, locate, may_be_created, propose_remedy
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate, may_be_created, propose_remedy
 from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import report_message
@@ -42,6 +42,7 @@ _NO_CLASS = ("no storage class is set", "storageclass.storage.k8s.io")
 LAG = 5.0
 
 
+@cluster_rule
 def report_missing_classes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report PVC-NOSC for pending claims whose StorageClass does not exist, or that need a default class that is
     missing.
@@ -127,6 +128,7 @@ def _report_lost_claim(snapshot: ClusterSnapshot, claim: KubeObject, messages: l
     return locate(snapshot, _CLAIM, claim).report("PVC-LOST", cause, remedy, command=command, evidence=messages[-2:])
 
 
+@cluster_rule
 def report_unprovisioned_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report claims that cannot be provisioned (PVC-PROV, PVC-TOPOLOGY) or have lost their volume (PVC-LOST).
 
@@ -171,6 +173,7 @@ def _has_driver_error(snapshot: ClusterSnapshot, claim: KubeObject, messages: li
     return not any(error_text in messages[-1] for error_text in _NO_CLASS)
 
 
+@cluster_rule
 def report_reserved_volumes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report PVC-RELEASED if a claim is waiting for a volume that is still reserved for a deleted claim."""
     released = [volume for volume in snapshot.of("PersistentVolume") if volume.phase == "Released"]
@@ -273,6 +276,7 @@ def _list_unexpandable_classes(snapshot: ClusterSnapshot, pod: Pod) -> list[str]
     return [one.name for one in classes if one and not one.flag("allowVolumeExpansion")]
 
 
+@cluster_rule
 def report_failed_resizes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report PVC-RESIZE, quoting the resizer's latest error, for claims that request more than their current capacity."""
     for claim in snapshot.of(_CLAIM):
@@ -298,6 +302,7 @@ def has_requested_size(claim: KubeObject) -> bool:
 _BINDING_GRACE_SECONDS = 60.0
 
 
+@cluster_rule
 def report_bypassed_scheduler(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report PVC-PROV if a claim is waiting for the scheduler even though its pod already has a node.
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from urllib.parse import urlsplit
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule
 from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -47,6 +47,7 @@ def _is_cluster_internal(snapshot: ClusterSnapshot, address: str) -> bool:
     return labels[2] == "svc" or labels[-2:] == ["cluster", "local"]
 
 
+@cluster_rule
 def report_vault_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report each Vault that has a problem.
 

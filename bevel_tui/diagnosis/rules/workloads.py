@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, locate
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.knowledge.files import expand_pattern
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -41,6 +41,7 @@ _STUCK_AFTER_SECONDS = 300.0
 _MANAGED_BY_LABEL = "app.kubernetes.io/managed-by"
 
 
+@cluster_rule
 def report_stuck_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report StatefulSets that are blocked by an unready pod (STS-STUCK), and stalled Deployments (DEP-STUCK)."""
     for workload in snapshot.of("StatefulSet"):
@@ -84,6 +85,7 @@ def _list_ordinal_pods(snapshot: ClusterSnapshot, stateful_set: Workload) -> Ite
         yield snapshot.find("Pod", stateful_set.namespace, f"{stateful_set.name}-{ordinal}")
 
 
+@cluster_rule
 def report_zero_replicas(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report workloads that are scaled to 0 (WL-ZERO) and Helm-managed Jobs that are suspended (JOB-SUSPENDED)."""
     for kind in ("StatefulSet", "Deployment"):
@@ -127,6 +129,7 @@ _REJECTION_GRACE_SECONDS = 30.0
 _RETRY_GRACE_SECONDS = 300.0
 
 
+@cluster_rule
 def report_rejected_pod_creations(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report workloads whose pods the API server rejects (QUOTA, LIMIT, POD-SECURITY and others)."""
     for kind, workload, events in list_failed_creations(snapshot):
@@ -139,6 +142,7 @@ def report_rejected_pod_creations(snapshot: ClusterSnapshot, pending: Pending) -
                 break
 
 
+@cluster_rule
 def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WL-CREATE for workloads that are missing pods while kube-controller-manager is down.
 
@@ -255,6 +259,7 @@ def explain_failed_call(message: str, hook: str) -> Explanation:
     )
 
 
+@cluster_rule
 def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report WH-TRUST and WH-TIMEOUT on the webhook configuration itself, because it can affect several workloads."""
     for event in snapshot.of("Event"):
