@@ -8,6 +8,7 @@ from typing import Literal, overload
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes, shorten_line
+from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import (
     ContainerSpec,
     ContainerStatus,
@@ -323,3 +324,39 @@ def read_scope_settings(workload: KubeObject | None) -> Mapping[str, str]:
     `operations.watch.watched_kinds` records them from the arguments and environment of the workload's containers.
     """
     return workload.spec.mapping("told") if workload else {}
+
+
+def list_cluster_ips(service: KubeService) -> tuple[str, ...]:
+    return service.spec.text("clusterIP"), *service.spec.texts("clusterIPs")
+
+
+@cache_in_snapshot
+def _index_services(cluster: ClusterSnapshot) -> dict[str, KubeService | None]:
+    """Index the Services by their own IP addresses and those of their pods."""
+    services: dict[str, KubeService | None] = {}
+    for service in cluster.of("Service"):
+        services |= dict.fromkeys(list_cluster_ips(service), service)
+    for endpoint_slice in cluster.of("EndpointSlice"):
+        owner = cluster.find(
+            "Service", endpoint_slice.namespace, endpoint_slice.labels.get("kubernetes.io/service-name", "")
+        )
+        for endpoint in endpoint_slice.parts("endpoints"):
+            for address in endpoint.texts("addresses"):
+                services.setdefault(address, owner)
+    return services
+
+
+def find_service(cluster: ClusterSnapshot, host: str, place: str | None) -> KubeService | None:
+    """Return the Service that a DNS name or IP address belongs to, either directly or through one of its pods."""
+    if host[:1].isdigit():
+        return _index_services(cluster).get(host)
+    parts = strip_service_suffix(host).split(".")
+    named_service = cluster.find("Service", parts[1] if len(parts) > 1 else place, parts[0])
+    return named_service or cluster.find(
+        "Service", parts[-1], parts[-2:][0]
+    )  # a pod's DNS name starts with the pod name
+
+
+def is_external(host: str) -> bool:
+    """Return whether a hostname is in a domain outside the cluster, such as a gateway's."""
+    return not host[0].isdigit() and host.count(".") > 2 and "svc" not in host.split(".")

@@ -10,7 +10,7 @@ from pydantic import BaseModel, ConfigDict, PrivateAttr
 
 from bevel_tui.records.commands import CommandEffect, parse_command
 from bevel_tui.records.remedy import Remedy, choose_remedy
-from bevel_tui.records.trace import PathTrace
+from bevel_tui.records.trace import HopOutcome, PathTrace
 
 Severity = Literal["error", "warning", "info"]
 #: what a known log line implies about the current state, where the diagnosis can check that against other evidence
@@ -51,9 +51,10 @@ class Facts:
     ingress_class: str = ""
     #: the Secret with a route's certificate, if the problem affects all routes that use it
     tls_secret: str = ""
-    #: the code and target of a failed check, and the HTTP status of the response if there was one
+    #: the code, target and outcome of a failed check, and the HTTP status of the response if there was one
     check_code: str = ""
     check_target: str = ""
+    outcome: HopOutcome = "ok"
     http_status: int | None = None
 
     def __eq__(self, other: object) -> bool:

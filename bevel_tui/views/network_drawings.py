@@ -31,8 +31,6 @@ from bevel_tui.views.state_labels import few
 #: maximum number of symbols for one role; validation refuses larger counts, but the user may have typed one
 _MAX_NODES = 100
 _WORKLOADS = ("StatefulSet", "Deployment")
-#: the links on the path to a node that every connection from another cluster goes through
-_INGRESS_LINKS = ("name", "load balancer", "gateway")
 
 
 def describe_draft(draft: Draft) -> Drawing:
@@ -102,7 +100,7 @@ def _evaluate_links(snapshot: Snapshot, marks: FaultMarks) -> dict[tuple[str, st
     The nodes' reports are not enough, because existing connections survive when a gateway or DNS name breaks.
     """
     healths = [evaluate_health(snapshot, network) for network in snapshot.networks]
-    unreachable = {one.state.cluster for health in healths for one in health.broken_links if one.link in _INGRESS_LINKS}
+    unreachable = {one.state.cluster for health in healths for one in health.broken_links if one.is_at_ingress}
     reported = evaluate_cluster_links(snapshot)
     cuts = {link: state for link, state in reported.items() if state == "failed"}
     links = reported | find_links(snapshot.checks) | cuts

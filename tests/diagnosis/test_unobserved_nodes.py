@@ -96,7 +96,7 @@ def test_the_trace_decides_which_link_is_broken(sender, may_be_local):
     trace = PathTrace(PEER, "west", "closed", (hop,), stops_at="address")
     snapshot = add_failure(take(describe(*TWO), HEALTHY), "tls-handshake", PEER, "tls-closed", trace=trace)
     (broken,) = read_health(snapshot).broken_links
-    assert (broken.link, broken.may_be_local) == ("load balancer", may_be_local)
+    assert (broken.link, broken.may_be_local) == ("address", may_be_local)
 
 
 def test_a_missing_peer_count_does_not_confirm_a_lost_machine():
@@ -194,3 +194,10 @@ def test_keys_reveal_a_partition_that_outside_peers_hide():
 def test_a_count_confirms_no_link_if_it_may_include_an_unobserved_node():
     network = describe(*BESU, ("shop", "north", 0, 1))
     assert evaluate_cluster_links(take(network, besu_pages(each(5, 5), each(3, 3)), hidden=["north"])) == {}
+
+
+def test_a_refused_connection_that_stops_at_the_gateway_does_not_blame_the_load_balancer():
+    hop = Hop("gateway", "gateway", "failed", (HopAttempt("forward", "haproxy-a:443", "closed", is_serving=False),))
+    trace = PathTrace(PEER, "west", "refused", (hop,), stops_at="gateway")
+    snapshot = add_failure(take(describe(*TWO), HEALTHY), "tcp-connect", "192.0.2.7:443", "tcp-refused", trace=trace)
+    assert [broken.link for broken in read_health(snapshot).broken_links] == ["gateway"]

@@ -172,7 +172,7 @@ def test_a_broken_way_stops_only_its_own_organization(check_id, for_all):
 def test_the_link_nearest_to_the_ledger_is_the_broken_one():
     network = describe(*TWO)
     checks = fail_check(network, "dns-resolves", "carrier") + fail_check(network, "route-object", "carrier")
-    for hung, link in (([], "route"), (["carrier/peer0"], "program")):
+    for hung, link in (([], "gateway"), (["carrier/peer0"], "program")):
         (broken,) = evaluate_health(replace(take(network, HEALTHY, hung=hung), checks=checks), network).broken_links
         assert broken.link == link
 

@@ -12,13 +12,13 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 
 from bevel_tui.diagnosis.catalogue import list_codes
-from bevel_tui.diagnosis.check_outcomes import is_timed_out
 from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_path_pods, sort_links
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import BrokenLink
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure
+from bevel_tui.diagnosis.relations.failed_checks import is_timed_out
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, list_blamed_nodes, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
@@ -163,7 +163,7 @@ class LedgerCauses:
         elif finding.code == OUTAGE and self.health.stopped and not self.health.failed_nodes:
             yield from self._list_suspects(self.health.nodes, ())
         for broken in self._list_described_links(finding):
-            if broken.link == "name":
+            if broken.link == "dns":
                 continue
             if broken.check is not None:
                 yield from self._list_suspects((), [broken.state])

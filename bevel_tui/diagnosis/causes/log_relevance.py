@@ -10,7 +10,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import filterfalse
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.check_outcomes import is_unreached_backend
 from bevel_tui.diagnosis.finding import extend_cause
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -29,6 +28,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.log_topics import mentions_network
 from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import quote
+from bevel_tui.diagnosis.relations.failed_checks import is_unreached_backend
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
 from bevel_tui.records.findings import Finding

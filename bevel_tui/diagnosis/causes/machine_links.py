@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.finding import extend_cause, propose_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import find_age
-from bevel_tui.diagnosis.object_fields import find_service_pods, quote
+from bevel_tui.diagnosis.object_fields import find_service, find_service_pods, is_external, quote
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
@@ -108,11 +108,7 @@ def _explain_error(finding: Finding, client: PathPod, error: str, age: float) ->
 
 def _list_pods_at(cluster: ClusterSnapshot, host: str, own_namespace: str | None) -> list[Pod]:
     """Return the pods behind a Service's name or address, or the pod that has this address."""
-    name, _, namespace = host.partition(".svc")[0].partition(".")
-    for service in cluster.of("Service"):
-        if host == service.spec.text("clusterIP") or (service.name, service.namespace) == (
-            name,
-            namespace or own_namespace,
-        ):
-            return list(find_service_pods(cluster, service))
-    return [pod for pod in cluster.of("Pod") if pod.status.text("podIP") == host and not pod.spec.flag("hostNetwork")]
+    pods = [pod for pod in cluster.of("Pod") if pod.status.text("podIP") == host and not pod.spec.flag("hostNetwork")]
+    if pods or is_external(host):  # a public name leads to the gateway first
+        return pods
+    return list(find_service_pods(cluster, find_service(cluster, host, own_namespace)))

@@ -20,9 +20,9 @@ from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_about_lo
 from bevel_tui.diagnosis.causes.outdated_log_lines import is_contradicted
 from bevel_tui.diagnosis.causes.shared_causes import is_on_failing_gateway
 from bevel_tui.diagnosis.causes.traced_causes import has_same_stop, is_ruled_out_by_trace, rank_traced
-from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy, propose_remedy
 from bevel_tui.diagnosis.logs.log_lines import split_count
+from bevel_tui.diagnosis.relations.failed_checks import is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
 from bevel_tui.diagnosis.rules.dependencies import (
@@ -413,7 +413,7 @@ def _can_explain(graph: DependencyGraph, candidate: Finding, finding: Finding) -
 
 def _is_ruled_out(candidate: Finding, finding: Finding) -> bool:
     if candidate.code == "DNS-NOEXT":  # the node or its gateway responded, so the name resolves
-        return finding.kind == "Ledger" or finding.code in CONNECTED
+        return finding.kind == "Ledger" or finding.code in {"NET-ANSWER", "TLS-SERVED"}
     if candidate.code == "ING-IGNORED":  # a gateway without the route still accepts connections and returns 404
         return is_unreached_backend(finding) or is_timed_out(finding)
     if candidate.facts.claim == "no-leader" and finding.code == "NET-CLOSED":

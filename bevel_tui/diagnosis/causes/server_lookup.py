@@ -12,8 +12,14 @@ from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import clean_log_lines, is_problem_line
 from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
-from bevel_tui.diagnosis.object_fields import find_service_pods, has_balancer_address, list_objects, read_logs
-from bevel_tui.diagnosis.remedies.connection_remedies import NO_HOST, find_service
+from bevel_tui.diagnosis.object_fields import (
+    find_service,
+    find_service_pods,
+    has_balancer_address,
+    list_objects,
+    read_logs,
+)
+from bevel_tui.diagnosis.remedies.connection_remedies import NO_HOST
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services, list_route_hosts
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from bevel_tui.diagnosis.check_outcomes import is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.object_fields import (
@@ -26,6 +25,7 @@ from bevel_tui.diagnosis.relations.awaited_controllers import (
     describe_workload,
     has_stopped_serving,
 )
+from bevel_tui.diagnosis.relations.failed_checks import is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.rules.dependencies import locate_finding
 from bevel_tui.diagnosis.rules.flux import is_missing_underlying_error
 from bevel_tui.diagnosis.rules.scheduling import find_custom_scheduler

@@ -98,7 +98,7 @@ def list_all_path_pods(snapshot: Snapshot) -> list[PathPod]:
 
 
 def _list_gateway_pods(snapshot: Snapshot, links: Sequence[BrokenLink]) -> Iterator[PathPod]:
-    states = (broken.state for broken in links if broken.link in {"load balancer", "gateway"})
+    states = (broken.state for broken in links if broken.link in {"address", "node-port", "gateway"})
     endpoints = {(one.cluster, one.gateway): one for state in states for one in state.endpoints}
     for (cluster_name, _), endpoint in sorted(endpoints.items()):
         cluster = snapshot.cluster(cluster_name)

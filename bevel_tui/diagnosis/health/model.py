@@ -1,7 +1,7 @@
 """The health of a network as a single value, shared by `status`, `diagnose`, `check`, the dashboard, `mcp` and
 deployments.
 
-A transaction follows a path: DNS name, load balancer, gateway, route, Service, pod, process, and finally the endorsers
+A transaction follows a path: DNS name, public address, node port, gateway, Service, pod, process, and finally the endorsers
 and the quorum. For each node, only the broken link closest to the ledger is reported, because the links before it fail
 as a consequence.
 """
@@ -18,9 +18,10 @@ from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.measurements import ConnectionCounts
 from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.trace import HopKind
 
 Answer = Literal["yes", "no", "unknown"]
-#: The links from the client to the ledger. The less obvious ones:
+#: The links from the client to the ledger: the hops of a trace, and then those within the node and beyond it.
 #: - ``requests``: client requests fail on a node that otherwise works.
 #: - ``peers``: the node has no peers, although other nodes do.
 #: - ``blocks``: the node is not receiving new blocks.
@@ -28,9 +29,8 @@ Answer = Literal["yes", "no", "unknown"]
 #: - ``vote``: a voter follows the others but does not vote.
 #: - ``ahead``: the node has blocks that the orderers have lost.
 #: - ``fork``: the node has other blocks than the voters.
-Link = Literal[
-    "name", "load balancer", "gateway", "route", "Service", "pod", "program",
-    "requests", "chaincode", "channel", "peers", "blocks", "download", "vote", "ahead", "fork",
+Link = HopKind | Literal[
+    "program", "requests", "chaincode", "channel", "peers", "blocks", "download", "vote", "ahead", "fork",
 ]  # fmt: skip
 #: links that, when broken, keep a running node from counting towards a service's quorum
 DISABLING = frozenset[Link]({"chaincode", "channel", "vote", "peers", "ahead", "fork"})
@@ -78,6 +78,14 @@ class BrokenLink:
     check: CheckResult | None = field(default=None, repr=False)
 
     @property
+    def is_at_ingress(self) -> bool:
+        """Whether the fault is at or in front of the gateway, rather than in one of its routes or backends."""
+        is_own_route = self.check is not None and (
+            self.check.id == "route-object" or self.check.code == "protocol-backend"
+        )
+        return self.link in {"dns", "address", "node-port"} or (self.link == "gateway" and not is_own_route)
+
+    @property
     def may_be_local(self) -> bool:
         """Whether the link may be broken only from this machine, for example if it is outside a private network."""
         if self.check is None or self.check.category == "gateway":
@@ -85,7 +93,7 @@ class BrokenLink:
         trace = self.check.trace
         if trace is not None and any(hop.list_failures("pod", "forward") for hop in trace.hops):
             return False
-        return self.link in {"name", "load balancer"}
+        return self.link in {"dns", "address", "node-port"}
 
 
 @dataclass(frozen=True, slots=True)

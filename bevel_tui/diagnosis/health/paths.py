@@ -8,39 +8,30 @@ from itertools import product
 
 from bevel_tui.diagnosis.health.forks import find_diverged_nodes
 from bevel_tui.diagnosis.health.joined_chain import find_chain_link
-from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, Link, describe_failures
+from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures
 from bevel_tui.diagnosis.health.request_errors import RequestEvaluator
 from bevel_tui.diagnosis.object_fields import find_service_pods
+from bevel_tui.diagnosis.relations.failed_checks import infer_trace, locate_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.reachability.channel_health import ChannelHealth
+from bevel_tui.reachability.trace.failures import CHECKED_HOPS
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
-#: The link that each check tests, closest to the ledger first. A TLS or protocol check is attributed to the gateway,
-#: although it can fail anywhere behind the load balancer.
-_LINKS: dict[str, Link] = {
-    "route-backend": "Service",
-    "route-object": "route",
-    **dict.fromkeys(("tls-handshake", "protocol"), "gateway"),
-    **dict.fromkeys(("lb-address", "port-on-service", "tcp-connect"), "load balancer"),
-    **dict.fromkeys(("dns-address", "dns-resolves", "dns-zone"), "name"),
-}
-#: how the Ledger line describes the failure of each check in `_LINKS`
+#: how the Ledger line describes a failure at each hop, and of the checks that show more than the hop
 _FAILURES = {
-    "route-backend": "the Service for {node} is not working",
-    "route-object": "the route to {node} is not working",
-    **dict.fromkeys(("tls-handshake", "protocol"), "{node} is unreachable through its gateway"),
-    **dict.fromkeys(
-        ("lb-address", "port-on-service", "tcp-connect"), "{node} is unreachable through its load balancer"
-    ),
+    "dns": "the hostname of {node} does not resolve",
     "dns-address": "the hostname of {node} points to the wrong address",
-    "dns-resolves": "the hostname of {node} does not resolve",
     "dns-zone": "the DNS zone for {node} is not working",
+    "route-object": "the route to {node} is not working",
+    "address": "{node} is unreachable through its load balancer",
+    "node-port": "{node} is unreachable through its gateway's node port",
+    "gateway": "{node} is unreachable through its gateway",
+    "service": "the Service for {node} is not working",
+    "pod": "requests to {node} fail at its pod",
 }
-#: for the hops at which a trace can stop, the check in `_LINKS` that tests the same link
-_TRACED_STAGES = {"address": "tcp-connect", "node-port": "tcp-connect", "service": "route-backend"}
 #: the code of a TLS check that could not run, because it had no usable CA certificate
 _UNVERIFIED = "tls-trust"
 
@@ -56,9 +47,9 @@ class PathEvaluator:
         # a different genesis block explains different hashes
         self._diverged = {} if list_other_ledgers(snapshot) else find_diverged_nodes(snapshot, network, health)
         self._channels = _exclude_nodes(health.channels, self._diverged.values())
-        failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in _LINKS]
-        failures = [check for check in failures if check.code != _UNVERIFIED]
-        self._failures = sorted(failures, key=lambda check: list(_LINKS).index(check.id))
+        failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in CHECKED_HOPS]
+        failures = [infer_trace(snapshot, check) for check in failures if check.code != _UNVERIFIED]
+        self._failures = sorted(failures, key=lambda check: list(CHECKED_HOPS).index(check.id))
         request_timeout = shape.metrics.choose_request_timeout(shape.network.probe.timeout) if shape.metrics else 0.0
         self._requests = RequestEvaluator(snapshot, health.nodes, request_timeout)
 
@@ -180,14 +171,11 @@ class PathEvaluator:
         for check, endpoint in product(self._failures, list_client_endpoints(self._shape, state)):
             if not _is_test_of(check, endpoint):
                 continue
-            stops_at = check.trace.stops_at if check.trace else None
-            stage = _TRACED_STAGES.get(stops_at or "", check.id)
-            link = _LINKS[stage]
-            failure = _FAILURES[stage].format(node=state.node)
+            link = locate_failure(check)
+            failure = _FAILURES.get(check.id, _FAILURES[link]).format(node=state.node)
             reason = f"{failure} ({check.summary.rstrip('.')})"
-            if check.code == "protocol-backend" and link != "load balancer" and state.has_answered:
+            if check.code == "protocol-backend" and link == "gateway" and state.has_answered:
                 # both the gateway and the node responded, so the fault lies between them
-                link = "Service"
                 reason = f"{state.node} {UNREACHED_POD}"
             return BrokenLink(link, state, reason, host=endpoint.host, check=check)
         return None

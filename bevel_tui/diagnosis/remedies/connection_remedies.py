@@ -6,17 +6,16 @@ from __future__ import annotations
 
 from difflib import get_close_matches
 
-from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import CONNECT_LOCALLY
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage
+from bevel_tui.diagnosis.object_fields import find_service, is_external, list_cluster_ips
 from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: host and port, as in `10.0.0.1:80`, `orderer:7050`, `('10.0.0.1', 9000)`, `db/10.0.0.1:5432`, `/10.0.0.1:5432`, `node port 443`
 _ADDRESS = LazyRegex(
@@ -103,47 +102,11 @@ def _describe_localhost(quotation: QuotedMessage, port: int) -> Remedy:
     )
 
 
-def _list_cluster_ips(service: KubeService) -> tuple[str, ...]:
-    return service.spec.text("clusterIP"), *service.spec.texts("clusterIPs")
-
-
-@cache_in_snapshot
-def _index_services(cluster: ClusterSnapshot) -> dict[str, KubeService | None]:
-    """Index the Services by their own IP addresses and those of their pods."""
-    services: dict[str, KubeService | None] = {}
-    for service in cluster.of("Service"):
-        services |= dict.fromkeys(_list_cluster_ips(service), service)
-    for endpoint_slice in cluster.of("EndpointSlice"):
-        owner = cluster.find(
-            "Service", endpoint_slice.namespace, endpoint_slice.labels.get("kubernetes.io/service-name", "")
-        )
-        for endpoint in endpoint_slice.parts("endpoints"):
-            for address in endpoint.texts("addresses"):
-                services.setdefault(address, owner)
-    return services
-
-
-def find_service(cluster: ClusterSnapshot, host: str, place: str | None) -> KubeService | None:
-    """Return the Service that a DNS name or IP address belongs to, either directly or through one of its pods."""
-    if host[0].isdigit():
-        return _index_services(cluster).get(host)
-    parts = strip_service_suffix(host).split(".")
-    named_service = cluster.find("Service", parts[1] if len(parts) > 1 else place, parts[0])
-    return named_service or cluster.find(
-        "Service", parts[-1], parts[-2:][0]
-    )  # a pod's DNS name starts with the pod name
-
-
-def _is_external(host: str) -> bool:
-    """Return whether a hostname is in a domain outside the cluster, such as a gateway's."""
-    return not host[0].isdigit() and host.count(".") > 2 and "svc" not in host.split(".")
-
-
 def _uses_service_ports(service: KubeService, host: str) -> bool:
     """Return whether connections to `host` use the Service's ports, rather than those of a gateway or a pod."""
     if host[0].isdigit():
-        return host in _list_cluster_ips(service)
-    return service.spec.text("clusterIP") != "None" and not _is_external(host)
+        return host in list_cluster_ips(service)
+    return service.spec.text("clusterIP") != "None" and not is_external(host)
 
 
 def _describe_service(quotation: QuotedMessage, service: KubeService, host: str, port: int) -> Remedy:
@@ -161,7 +124,7 @@ def _describe_service(quotation: QuotedMessage, service: KubeService, host: str,
             "the Service's selector. If the application sets that label itself, its logs may show why.",
             kubectl(place, "get pods,services -o wide --show-labels"),
         )
-    if _is_external(host):
+    if is_external(host):
         return Remedy(
             f"Service {place}/{service_name} has ready pods. Check that {host} resolves to the gateway, that the gateway has a route "
             f"for this name on port {port}, and that the client's TLS options match those of the server."

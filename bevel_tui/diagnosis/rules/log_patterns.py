@@ -28,7 +28,7 @@ from bevel_tui.diagnosis.messages.failed_connections import states_failed_local_
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.main_error import quote_details
 from bevel_tui.diagnosis.messages.rejection_reasons import find_rejection
-from bevel_tui.diagnosis.object_fields import age, quote, read_log
+from bevel_tui.diagnosis.object_fields import age, find_service, quote, read_log
 from bevel_tui.diagnosis.relations.rollouts import is_rolling_out, is_transient_connection_code
 from bevel_tui.diagnosis.rules.failing_containers import TRIES, count_failures, has_failed_last_run
 from bevel_tui.diagnosis.rules.network_policies import list_policies_blocking_dns
@@ -37,7 +37,6 @@ from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
 from bevel_tui.platforms.registry import log_patterns
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -251,10 +250,6 @@ def _list_blamed_objects(snapshot: ClusterSnapshot, pod: Pod, code: str, target:
 def list_objects_behind(snapshot: ClusterSnapshot, pod: Pod, host: str) -> Iterator[str]:
     """Yield the key of a host that a pod connects to, followed by the key of the Service behind it, if any."""
     yield f"Host//{host}"
-    parts = strip_service_suffix(host).split(".")
-    service_namespace = parts[1] if len(parts) == 2 else pod.namespace
-    if len(parts) <= 2 and snapshot.find("Service", service_namespace, parts[0]) is not None:
-        yield f"Service/{service_namespace}/{parts[0]}"
-    # if a hostname's second label is an organization's namespace, it points to a Service there, whatever the domain
-    if len(parts) > 2 and snapshot.find("Namespace", None, parts[1]) and snapshot.find("Service", parts[1], parts[0]):
-        yield f"Service/{parts[1]}/{parts[0]}"
+    service = find_service(snapshot, host, pod.namespace)
+    if service is not None:
+        yield f"Service/{service.namespace}/{service.name}"

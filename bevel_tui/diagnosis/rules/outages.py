@@ -142,7 +142,7 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
             continue
         if state.is_only_unready and state.node.organization in health.blocked:
             yield _report_lost_readiness(snapshot, state)
-        elif broken.link in {"pod", "program"} and state.pod:
+        elif broken.link in {"pod", "program"} and state.pod and check is None:
             yield from _report_hang(snapshot, state)
         elif broken.link in _LINK_REMEDIES:
             yield _report_link(snapshot, network, health, broken)

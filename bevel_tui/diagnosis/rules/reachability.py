@@ -7,7 +7,6 @@ from fnmatch import fnmatch
 from functools import partial
 
 from bevel_tui.diagnosis.catalogue import list_codes
-from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, may_be_lost_behind_gateway, read_check_facts
 from bevel_tui.diagnosis.finding import ClusterItem, advise_rollback, extend_cause, propose_remedy, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNOWN
@@ -17,6 +16,7 @@ from bevel_tui.diagnosis.messages.failed_connections import states_failed_connec
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import find_service_pods, quote
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, find_program, list_filters
+from bevel_tui.diagnosis.relations.failed_checks import infer_trace, read_check_facts
 from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.relations.rollouts import has_newly_settled_pod, list_blamed_services
 from bevel_tui.diagnosis.rules.dependencies import is_address, list_node_services, locate_finding, locate_node
@@ -29,6 +29,7 @@ from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl,
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot, object_key
+from bevel_tui.records.trace import LOST, UNCONNECTED
 
 #: finding codes by check ID. `lb-address` is omitted, because a Service rule reports that problem
 _CODE_BY_CHECK = {
@@ -133,8 +134,6 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
 
 def _report_failures(snapshot: Snapshot, code: str, subject: ClusterItem, results: list[CheckResult]) -> Finding:
     """Report the cause that the trace names or, without one, what the error itself shows."""
-    from bevel_tui.diagnosis.relations.untraced_checks import infer_trace  # only needed after a failure
-
     first = infer_trace(snapshot, results[0])
     finding = _report_results(snapshot, code, subject, [first, *results[1:]]).model_copy(update={"trace": first.trace})
     if first.trace is None or not first.trace.cause:
@@ -196,7 +195,7 @@ def _refine_remedy(snapshot: Snapshot, finding: Finding, result: CheckResult) ->
     restoration = _advise_on_changed_route(snapshot, result) if result.code in _CHANGED_ROUTE_ERRORS else None
     if restoration:
         return propose_remedy(finding, restoration, Basis.OBJECTS)
-    if finding.code in CONNECTED and is_timed_out(finding) and _has_passed_elsewhere(snapshot, result):
+    if finding.facts.outcome == "silent" and _has_passed_elsewhere(snapshot, result):
         finding = extend_cause(finding, "Other hosts behind the gateway are responding.")
         return propose_remedy(finding, Remedy(_CHECK_BACKEND, kubectl(None, "get pods -A -o wide")), Basis.RELATED)
     return finding
@@ -299,7 +298,7 @@ def _report_blocking_policies(
             finding = report_closed_peer_port(cluster, service)
             if finding:
                 yield finding
-    elif may_be_lost_behind_gateway(failure) and failure.name in policies_by_host:
+    elif failure.facts.outcome in LOST - UNCONNECTED and failure.name in policies_by_host:
         yield policies_by_host[failure.name]
 
 

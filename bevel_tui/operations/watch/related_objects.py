@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.diagnosis.causes.circumstances import NODE_MEMORY
-from bevel_tui.diagnosis.check_outcomes import is_unreached_address
+from bevel_tui.diagnosis.relations.failed_checks import is_unreached_address
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, find_store, identify_secret
 from bevel_tui.diagnosis.rules.failing_containers import has_killed_container
 from bevel_tui.diagnosis.rules.flux import (

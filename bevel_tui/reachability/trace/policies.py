@@ -1,4 +1,4 @@
-"""Find the NetworkPolicies that block a TCP connection.
+"""Find the NetworkPolicies that block a connection.
 
 Policies are additive: a connection is allowed if any policy that selects the pod allows it [Kubernetes: Network
 Policies].
@@ -40,14 +40,20 @@ class PolicySet:
 
     def list_selecting(self, direction: _Direction, pod: Pod) -> list[KubeObject]:
         """Return the policies that restrict a pod's traffic in one direction."""
-        selecting = []
-        for policy in self.policies:
-            applies = policy.namespace == pod.namespace and direction in (
-                policy.spec.texts("policyTypes") or ["Ingress"]
+        policies = (one for one in self.policies if one.namespace == pod.namespace and is_restricting(one, direction))
+        return [policy for policy in policies if matches_selector(policy.spec.part("podSelector"), pod.labels)]
+
+    def list_closing(self, pod: Pod, *, port: int = 0, namespace: str = "") -> list[KubeObject]:
+        """Return the policies that close a pod, or one `port`, to every client, or to every pod in a `namespace`."""
+        policies = self.list_selecting("Ingress", pod)
+        for rule in (rule for policy in policies for rule in policy.spec.parts("ingress")):
+            peers = rule.parts("from") if namespace else ()
+            has_peer = not peers or any(
+                "ipBlock" in one or self._has_namespace(one, pod.namespace, namespace) for one in peers
             )
-            if applies and matches_selector(policy.spec.part("podSelector"), pod.labels):
-                selecting.append(policy)
-        return selecting
+            if has_peer and (not port or _has_port(rule, pod, port, if_unknown=True)):
+                return []
+        return policies
 
     def _list_denying(
         self, direction: _Direction, pod: Pod, other: Pod | None, target: Pod, port: int
@@ -65,11 +71,32 @@ class PolicySet:
             return _is_in_block(peer.part("ipBlock"), pod.status.text("podIP") if pod else "")
         if pod is None or not matches_selector(peer.part("podSelector"), pod.labels):
             return False
+        return self._has_namespace(peer, own_namespace, pod.namespace or "")
+
+    def _has_namespace(self, peer: JsonView, own_namespace: str | None, namespace: str) -> bool:
         if "namespaceSelector" not in peer:
-            return pod.namespace == own_namespace
-        namespace = pod.namespace or ""
+            return namespace == own_namespace
         labels = {NAMESPACE_LABEL: namespace, **self.namespace_labels.get(namespace, {})}
         return matches_selector(peer.part("namespaceSelector"), labels)
+
+
+def is_restricting(policy: KubeObject, direction: _Direction) -> bool:
+    """Return whether a policy applies to one direction."""
+    default = ("Ingress", "Egress") if policy.spec.flag("egress") else ("Ingress",)
+    return direction in (policy.spec.texts("policyTypes") or default)
+
+
+def is_dns_allowed(policy: KubeObject) -> bool:
+    """Return whether a policy's egress rules appear to allow DNS queries.
+
+    Rules that only cover pods in the same namespace, or only other ports, do not count.
+    """
+    for rule in policy.spec.parts("egress"):
+        ports = [port.value("port") for port in rule.parts("ports")]
+        is_same_namespace_only = rule.value("to") and all(set(peer) == {"podSelector"} for peer in rule.value("to"))
+        if not is_same_namespace_only and (not ports or {53, "53", "dns", "dns-tcp", 5353, 8053} & set(ports)):
+            return True
+    return False
 
 
 def _is_in_block(block: JsonView, address: str) -> bool:
@@ -81,9 +108,12 @@ def _is_in_block(block: JsonView, address: str) -> bool:
     return ip_address(address) in allowed and not any(ip_address(address) in one for one in excepted)
 
 
-def _has_port(rule: JsonView, target: Pod, port: int) -> bool:
+def _has_port(rule: JsonView, target: Pod, port: int, *, if_unknown: bool = False) -> bool:
+    """`if_unknown` is the result for a named port that the pod is not known to have."""
     for entry in rule.parts("ports"):
         first = find_container_port(target, entry.get("port", port))
+        if not first and if_unknown:
+            return True
         if entry.get("protocol", "TCP") == "TCP" and first <= port <= entry.get("endPort", first):
             return True
     return not rule.flag("ports")

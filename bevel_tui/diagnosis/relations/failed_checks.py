@@ -1,14 +1,15 @@
-"""Build a trace for a failed check that has none, as in old snapshots. All hops behind the public address are untested."""
+"""Say where a failed check's request stopped. `Health` and the findings both use this, so they name the same hop.
+
+A check without a trace, as in old snapshots, gets one in which all hops behind the public address are untested.
+"""
 
 from __future__ import annotations
 
-from bevel_tui.reachability.trace.explain import attach_trace, explain_trace
-from bevel_tui.reachability.trace.failures import read_outcome
-from bevel_tui.reachability.trace.hops import evaluate_hop
-from bevel_tui.reachability.trace.layout import PathLayout, PathObjects
+from bevel_tui.reachability.trace.failures import CHECKED_HOPS, read_http_status, read_outcome
 from bevel_tui.records.checks import FORWARDED_FACT, CheckResult, split_target
+from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.trace import HopAttempt, PathTrace
+from bevel_tui.records.trace import LOST, HopAttempt, HopKind, PathTrace
 
 _REASON = "no trace was recorded; `bevel-tui check` runs one"
 
@@ -19,6 +20,10 @@ def infer_trace(snapshot: Snapshot, result: CheckResult) -> CheckResult:
     cluster = snapshot.cluster(result.cluster)
     if result.trace is not None or outcome == "ok" or cluster is None:
         return result
+    from bevel_tui.reachability.trace.explain import attach_trace, explain_trace  # only needed after a failure
+    from bevel_tui.reachability.trace.hops import evaluate_hop
+    from bevel_tui.reachability.trace.layout import PathLayout, PathObjects
+
     host, port = split_target(result.target)
     checks = [check for check in snapshot.checks if (check.cluster, check.vantage) == (result.cluster, "here")]
     on_port = [check for check in checks if split_target(check.target)[1] == port]
@@ -39,3 +44,31 @@ def infer_trace(snapshot: Snapshot, result: CheckResult) -> CheckResult:
     facts = layout.describe([endpoint.port], is_forwarded=any(FORWARDED_FACT in check.facts for check in checks))
     trace = PathTrace(endpoint.host, result.cluster, outcome, hops, facts)
     return attach_trace(result, trace, cluster.context or cluster.cluster) if explain_trace(trace).cause else result
+
+
+def locate_failure(result: CheckResult) -> HopKind:
+    """Return the hop at which a check in `CHECKED_HOPS` failed. Apply `infer_trace` first."""
+    return (result.trace.stops_at if result.trace else None) or CHECKED_HOPS[result.id]
+
+
+def read_check_facts(result: CheckResult) -> Facts:
+    """Return the `Facts` for the finding about a failed check."""
+    status = read_http_status(result.evidence)
+    return Facts(
+        check_code=result.code or "", check_target=result.target, outcome=read_outcome(result), http_status=status
+    )
+
+
+def is_timed_out(finding: Finding) -> bool:
+    """Return whether the check of an address timed out."""
+    return finding.facts.outcome in {"timeout", "silent"}
+
+
+def is_unreached_address(finding: Finding) -> bool:
+    """Return whether a check failed without a response from the gateway, which points to the load balancer."""
+    return finding.code == "NET-CLOSED" or finding.facts.outcome in LOST - {"backend"}
+
+
+def is_unreached_backend(finding: Finding) -> bool:
+    """Return whether a check got an error from the gateway instead of a response from the backend."""
+    return finding.facts.outcome == "backend"
