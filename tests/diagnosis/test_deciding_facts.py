@@ -3,7 +3,7 @@
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY
+from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.logs.log_lines import select_problem_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
@@ -106,12 +106,5 @@ async def test_unready_certificate_explains_a_failed_handshake():
 @pytest.mark.parametrize(
     "instruction", ["Pass --chain-id to select one", "Call client.open() before the first request"]
 )
-def test_instruction_of_a_program_is_passed_on(instruction):
-    assert find_remedy(f"Stopped in state 3.{instruction}").text == f"{INSTRUCTION} {instruction}."
-
-
-@pytest.mark.parametrize(
-    "message", ["Stopped. Call generate_keys() to create the keys", "Stopped. Call stack follows below"]
-)
-def test_new_keys_and_mere_reports_are_no_instructions(message):
-    assert not find_remedy(message).includes(INSTRUCTION)
+def test_instruction_of_a_program_is_not_turned_into_advice(instruction):
+    assert find_remedy(f"Stopped in state 3.{instruction}").text == ""

@@ -55,7 +55,7 @@ def test_only_containers_with_a_problem_keep_their_mounts() -> None:
         ("connection to orderer:7051 timed out", True, "has port 7050, not 7051"),
         ("connect ECONNREFUSED 10.0.0.9:7050", True, "org/orderer has ready pods"),
         ("lookup failed: read udp 10.0.0.5:40001->192.0.2.53:53: i/o timeout", True, "server at 192.0.2.53:53"),
-        ("login at http://orderer:7050/v1 timed out: status code 401", True, "rejects the account"),
+        ("login at http://orderer:7050/v1 timed out: status code 401", True, "has no known fix"),
         ("main.go:119: operation timed out", True, "has no known fix"),
     ],
 )

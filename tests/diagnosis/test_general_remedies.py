@@ -6,7 +6,6 @@ import re
 
 import pytest
 
-from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION
 from bevel_tui.diagnosis.logs.log_lines import select_error_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.main_error import find_main_error
@@ -15,11 +14,11 @@ from bevel_tui.diagnosis.messages.main_error import find_main_error
 @pytest.mark.parametrize(
     ("message", "said"),
     [
-        ("Multiple groups found; ensure only one group is tagged; the groups were a, b", "ensure only one group is tagged"),
+        ("Multiple groups found; ensure only one group is tagged; the groups were a, b", ""),
         ("AccessDenied: role x is not authorized to perform: ec2:CreateVolume on resource y", "ec2:CreateVolume permission"),
         ("Cilium API client timeout exceeded", ""),
         ("the moon is full", ""),
-        ("no room, you should increase table_size (3 times)", "increase table_size."),
+        ("no room, you should increase table_size (3 times)", ""),
         # the same words with another meaning
         ('pods "x" is forbidden: no PriorityClass with name high was found', ""),
         ('Upgrade "peer0" failed: context deadline exceeded', ""),
@@ -35,21 +34,8 @@ from bevel_tui.diagnosis.messages.main_error import find_main_error
         ("The write format 1 is smaller than the supported format 2", "last wrote them"),
     ],
 )  # fmt: skip
-def test_advice_follows_the_words_or_the_kind_of_error(message: str, said: str) -> None:
+def test_advice_follows_the_kind_of_error(message: str, said: str) -> None:
     assert said in find_remedy(message).text if said else find_remedy(message).text == ""
-
-
-@pytest.mark.parametrize(
-    "message",
-    [
-        "Version 2 is lower than version 3. Remove --check to start anyway (this may have unrecoverable effects)",
-        "Ledger hash mismatch. To fix this, delete the database and restart",
-        "Invalid chain data: please run with --force to overwrite it",
-        "wrong genesis; make sure to wipe your data directory",
-    ],
-)
-def test_advice_never_repeats_what_could_lose_data(message: str) -> None:
-    assert not find_remedy(message).includes(INSTRUCTION)
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,6 @@ from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entri
 from bevel_tui.diagnosis.knowledge.files import FOLDER, read_file
 from bevel_tui.diagnosis.messages.general_remedies import find_error_kinds, without_envelopes
 from bevel_tui.diagnosis.messages.kubernetes_messages import find_meaning
-from bevel_tui.diagnosis.messages.match_error_phrases import find_statements
 from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
 from bevel_tui.records.remedy import list_placeholders, make_remedy
 
@@ -27,8 +26,6 @@ def find_first_entry(table: str, entry: Entry) -> Entry | None:
     example = entry.example
     if table == "errors":
         matches = list(find_error_kinds(without_envelopes(example)))
-    elif table == "statements":
-        matches = list(find_statements(example))
     elif table.startswith("events/"):
         matches = list(filter(None, [find_meaning(table.removeprefix("events/"), example)]))
     else:

@@ -120,11 +120,6 @@ _UNKNOWN_CA = "x509: certificate signed by unknown authority"
             "line endings",
         ),
         (
-            "iv-org/invidious/issues/1747",
-            "Unexpected char '<' at line 1, column 1 (JSON::ParseException)",
-            "server's response",
-        ),
-        (
             "wuestkamp/cka-example-environments/issues/6",
             "Failed to watch *v1.Service: Get https://10.96.0.1:443/api/v1/services?watch=true: dial tcp 10.96.0.1:443: connect: connection refused",
             "API server is running",

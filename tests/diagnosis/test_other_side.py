@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY
+from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_PEERS, NO_RECORD, NO_ROUTE, halted
 from tests.diagnosis.reported.fault import Recorded
@@ -302,12 +302,6 @@ def test_probes_of_a_server_are_not_quoted():
     assert "handshake" not in describe_client(
         ["Error: odd"], ("23:59:28 http: TLS handshake error from 10.0.1.1:5: EOF",)
     )
-
-
-def test_server_error_displaces_the_advice_of_its_client():
-    log = ["Error: no answer from the database. Please create the database first."]
-    assert INSTRUCTION.text in describe_client(log, ())
-    assert INSTRUCTION.text not in describe_client(log, ("23:59:28 ERROR odd setting",))
 
 
 def test_denied_client_shows_its_request_and_vaults_error():

@@ -194,10 +194,6 @@ def test_a_consequence_does_not_displace_the_earlier_problem(last_line: str) -> 
     assert "172.28.0.5:5984" in describe_crash(_REFUSED, _STARTED, last_line)
 
 
-def test_an_instruction_ends_with_its_quotation() -> None:
-    assert find_remedy('Error: Input("No chain. Please specify a chain name.")').text.endswith("a chain name.")
-
-
 @pytest.mark.parametrize(
     "message",
     [

@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.causes.server_lookup import (
     list_service_pods,
 )
 from bevel_tui.diagnosis.finding import end_sentence, extend_cause, has_no_remedy, propose_remedy
-from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY
+from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import explain_response_flags
 from bevel_tui.diagnosis.logs.log_lines import (
@@ -217,11 +217,8 @@ def _add_error(
 ) -> Finding:
     """Add the main error from the log with the most severe lines, ignoring lines that the finding already quotes.
 
-    The remedy is changed to point to that log in three cases:
-
-    - The finding has no remedy.
-    - The remedy only repeats the advice of the client, which does not know why the request failed.
-    - The remedy blames the network, even though the server was reached.
+    The remedy is changed to point to that log if the finding has none, or if it blames the network even though the
+    server was reached.
     """
     new_lines: dict[str, list[str]] = {}
     for log_key, line in lines:
@@ -237,7 +234,7 @@ def _add_error(
         error = f"{end_sentence(error)}{meaning}"
     extended = extend_cause(finding, f"{introduction.format(pod=pod_name)}: {error}", error)
     has_connected = states_failed_connection(finding.facts.quotation) and states_protocol_error(error)
-    if not has_connected and not finding.advice.includes(NO_REMEDY, INSTRUCTION):
+    if not has_connected and not has_no_remedy(finding):
         # Vault returns the same response for every denial, so its own log is more specific
         if finding.code == "VLT-DENY":
             return propose_remedy(extended, f"Check the error in the log of {pod_name} first. " + finding.advice)

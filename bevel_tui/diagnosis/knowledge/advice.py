@@ -39,8 +39,6 @@ UNKNOWN = load_advice("unknown")
 UNKNOWN_EVENT = load_advice("unknown-event")
 UNKNOWN_DRIVER = load_advice("unknown-driver")
 UNKNOWN_NODE = load_advice("unknown-node")
-#: introduces a remedy that is quoted from the message itself
-INSTRUCTION = load_advice("instruction")
 CONNECT = load_advice("connect")
 CONNECT_LOCALLY = load_advice("connect-locally")
 KEEP_IDENTITY = load_advice("keep-identity")

@@ -27,11 +27,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, eq=False)
 class Entry:
-    """One ``[[entry]]`` in a table. Its texts can use the named groups in its patterns as placeholders.
-
-    The texts are templates, so an entry does not hold a `Problem`. A rule picks the remedy for the role of the
-    component that reported the message, and fills in the placeholders.
-    """
+    """One ``[[entry]]`` in a table. Its texts can use the named groups in its patterns as placeholders."""
 
     #: unique within the table
     id: str
@@ -47,8 +43,7 @@ class Entry:
     remedy: Remedy = field(default_factory=Remedy)
     command: str = ""
     severity: Severity | None = None
-    #: remedies keyed by the role of the reporting component, with ``other`` as the fallback
-    remedies: Mapping[str, Remedy] = field(default_factory=dict)
+
     #: whether the problem persists until somebody intervenes
     is_final: bool = False
     #: whether the pattern only describes a symptom, so that the remedy applies only if the message gives no deeper
@@ -56,9 +51,7 @@ class Entry:
     is_symptom: bool = False
     #: whether the entry only identifies the failing component. The text in the `why` group may have its own remedy
     has_own_reason: bool = False
-    #: whether the remedy applies only if the message mentions a setting, because programs use the same wording for
-    #: their data
-    needs_setting: bool = False
+
     #: for logs: a pattern that some other line must match, a pattern for a later line that shows recovery, and the
     #: minimum number of matches
     also: str = ""
@@ -117,7 +110,6 @@ def _build_entry(fields: Mapping[str, Any], flags: re.RegexFlag) -> Entry:
         **fields,
         "match": (fields["match"],) if isinstance(fields["match"], str) else tuple(fields["match"]),
         "remedy": compose_advice(fields.get("remedy", "")),
-        "remedies": {role: compose_advice(text) for role, text in fields.get("remedies", {}).items()},
     }
     return Entry(**converted, flags=flags)
 

@@ -14,8 +14,7 @@ from bevel_tui.diagnosis.finding import locate
 from bevel_tui.diagnosis.knowledge.advice import CONNECT, CONNECT_LOCALLY, UNKNOWN_DRIVER, UNKNOWN_EVENT, UNKNOWN_NODE
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.messages.general_remedies import find_remedy
-from bevel_tui.diagnosis.messages.match_error_phrases import has_inner_cause, has_unexplained_words
+from bevel_tui.diagnosis.messages.general_remedies import find_remedy, has_inner_cause, has_unexplained_words
 from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeObject

@@ -24,8 +24,7 @@ from bevel_tui.diagnosis.logs.log_lines import (
     read_level,
     split_count,
 )
-from bevel_tui.diagnosis.messages.general_remedies import is_known_error
-from bevel_tui.diagnosis.messages.match_error_phrases import has_unexplained_words, states_problem
+from bevel_tui.diagnosis.messages.general_remedies import has_unexplained_words, is_known_error
 from bevel_tui.diagnosis.object_fields import quote
 
 #: a name, path, address or number, which shows that a line refers to a specific object
@@ -218,7 +217,7 @@ def _is_vague(message: str) -> bool:
 
 
 def _indicates_problem(line: str) -> bool:
-    return read_level(line) < NO_LEVEL or is_failure(line) or states_problem(line)
+    return read_level(line) < NO_LEVEL or is_failure(line)
 
 
 def _list_lines_below_wrapper(entries: list[str]) -> list[str]:

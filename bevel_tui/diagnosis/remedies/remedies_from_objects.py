@@ -6,12 +6,13 @@ permission, a file, an option or an address, and the snapshot shows what creates
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable, Iterator
 
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.finding import propose_remedy
 from bevel_tui.diagnosis.knowledge.advice import CHART_VALUES, KEEP_IDENTITY
-from bevel_tui.diagnosis.messages.match_error_phrases import derive_from_statement, derive_option
+from bevel_tui.diagnosis.knowledge.entries import load_table, match_entries
 from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, find_reporting_pod
 from bevel_tui.diagnosis.remedies.connection_remedies import derive_api_server, derive_mesh, derive_target
 from bevel_tui.diagnosis.remedies.missing_api_remedies import (
@@ -46,6 +47,16 @@ def _derive_unreachable(quotation: QuotedMessage) -> Remedy | None:
     return derive_target(quotation) if is_general else None
 
 
+def _derive_option(quotation: QuotedMessage) -> Remedy | None:
+    """Return a remedy that explains where to remove an unrecognized option or fix its value."""
+    if "tcp://" in quotation.text:  # an environment variable that Kubernetes sets for a Service
+        return None
+    for entry, match in match_entries(load_table("options"), quotation.text):
+        option = re.sub(r"[\"'`()\[\]]", "", match["what"]).strip(" .,:{}")
+        return make_remedy(entry.remedy.fill(what=option, settings=quotation.settings.text), quotation.settings.command)
+    return None
+
+
 Derivation = Callable[[QuotedMessage], Remedy | None]
 
 _LOGS = list_codes("quotes-log")
@@ -58,7 +69,7 @@ _DERIVATIONS: tuple[tuple[frozenset[str], Derivation], ...] = (
     (_MESSAGES, derive_limit_range),
     (frozenset({"EVENT", "WL-CREATE"}), derive_field),
     (_LOGS | _MESSAGES, derive_object),
-    (_LOGS, derive_option),
+    (_LOGS, _derive_option),
     (_LOGS | {"DATA-OWNER"}, derive_file_access),
     (_LOGS, derive_file),
     (frozenset({"PVC-FULL"}), derive_full_volume),
@@ -66,7 +77,7 @@ _DERIVATIONS: tuple[tuple[frozenset[str], Derivation], ...] = (
     (_LOGS | _CONNECTIONS | {"POD-SANDBOX"}, derive_api_server),
     (_LOGS | _CONNECTIONS, _derive_unreachable),
 )
-_CODES = frozenset().union(*(codes for codes, _ in _DERIVATIONS), {"POD-ATTACH", "POD-CFG", "POD-START", "PVC-RESIZE"})
+_CODES = frozenset().union(*(codes for codes, _ in _DERIVATIONS))
 #: apiserver: pkg/admission/plugin/webhook, errors of calls
 _WEBHOOK = "calling webhook"
 
@@ -98,7 +109,7 @@ def _derive_remedy(cluster: ClusterSnapshot, finding: Finding) -> Remedy | None:
         remedy = derive(quotation) if finding.code in codes else None
         if remedy:
             return remedy
-    return derive_from_statement(quotation) if _has_general_remedy(finding) else None
+    return None
 
 
 def _add_origin_of_values(cluster: ClusterSnapshot, finding: Finding) -> Finding:

@@ -11,6 +11,7 @@ from bevel_tui.diagnosis.certificate_list import SOON, expiry, find_certificate_
 from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, locate, may_be_created, snapshot_rule
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
+from bevel_tui.diagnosis.logs.log_lines import is_failure
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy, is_known_error
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.object_fields import age, is_missing
@@ -158,7 +159,7 @@ def _find_issuing_error(snapshot: ClusterSnapshot, secret_namespace: str, secret
         e for e in events if e.subject.kind in _CERT_MANAGER_KINDS and f"{e.subject.name}-".startswith(f"{secret}-")
     ]
     last = max(own_events, key=lambda event: event.last_seen_at or 0.0, default=KubeEvent()).message
-    return last if is_known_error(last) else ""
+    return last if is_known_error(last) or is_failure(last) or last.endswith(" not found") else ""
 
 
 def _list_tls_secrets(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject, str, tuple[str, ...]]]:

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import Pending, cluster_rule, end_sentence, extend_cause, locate
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
-from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, UNKNOWN
+from bevel_tui.diagnosis.knowledge.advice import UNKNOWN
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, explain_response_flags
@@ -225,7 +225,6 @@ def _report_logged_problems(snapshot: ClusterSnapshot, pod: Pod, complaints: dic
     remedy = find_remedy(message) or UNKNOWN
     if all(map(is_single_warning, complaints[container])):  # there is no way to tell which of the warnings matters
         others = describe_single_warnings(complaints[container], message)
-        remedy = UNKNOWN if remedy.includes(INSTRUCTION) else remedy
     if other_containers:
         others = f" Container {other_containers[0]} reports: {quote(find_main_error(complaints[other_containers[0]]))}"
     quotation = f"{end_sentence(message)}{others}" if others else message
