@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Iterable, Mapping
+from typing import TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
@@ -11,10 +12,20 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import Endpoint, ObjectRef
 from bevel_tui.tasks import gather_all
 
+_Key = TypeVar("_Key")
+
 
 async def read_ca_certificates(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -> dict[str, str]:
     """Return each endpoint's CA certificate (PEM), keyed by endpoint ID. Certificates that cannot be read are omitted."""
-    return await _read_entries(access, {e.id: e.trust for e in endpoints if e.trust is not None})
+    verified = {endpoint.id: (endpoint.trust, endpoint.authorities) for endpoint in endpoints if endpoint.trust}
+    entries = {entry for own, authorities in verified.values() for entry in (own, *authorities)}
+    texts = await _read_entries(access, {entry: entry for entry in entries})
+    certificates = {}
+    for name, (own, authorities) in verified.items():
+        roots = [texts[entry] for entry in authorities if "BEGIN CERTIFICATE" in texts.get(entry, "")]
+        if roots or own in texts:
+            certificates[name] = "\n".join(dict.fromkeys(roots)) or texts[own]
+    return certificates
 
 
 async def read_tokens(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -> dict[str, str]:
@@ -26,7 +37,7 @@ async def read_tokens(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -
     return {name: token.strip() for name, token in tokens.items() if token.strip().isprintable()}
 
 
-async def _read_entries(access: ConnectedCluster, entries: Mapping[str, tuple[ObjectRef, str]]) -> dict[str, str]:
+async def _read_entries(access: ConnectedCluster, entries: Mapping[_Key, tuple[ObjectRef, str]]) -> dict[_Key, str]:
     async def read_data(ref: ObjectRef) -> Mapping[str, str]:
         try:
             return KubeObject(await access.client.get(ref)).data
@@ -35,7 +46,7 @@ async def _read_entries(access: ConnectedCluster, entries: Mapping[str, tuple[Ob
 
     refs = list(dict.fromkeys(ref for ref, _ in entries.values()))
     objects = dict(zip(refs, await gather_all(map(read_data, refs)), strict=True))
-    texts: dict[str, str] = {}
+    texts: dict[_Key, str] = {}
     for name, (ref, key) in entries.items():
         value = objects[ref].get(key)
         if value is not None:

@@ -155,7 +155,7 @@ class Remedies:
             case "other-ca" | "wrong-name" | "trust" | "tls":
                 if endpoint.trust is None:
                     return f"Check the Secret that contains the component's certificate: {run}."
-                return f"Compare the certificate with the CA certificate in key {endpoint.trust[1]}: {run}."
+                return f"Compare the certificate with the CA certificate in key {(*endpoint.authorities, endpoint.trust)[0][1]}: {run}."
             case "old-protocol":
                 return f"Enable TLS 1.2 or 1.3 on the component, or on the proxy in front of it. To check which server responds: {run}."
             case "answer" if is_host_rejected:
@@ -213,7 +213,7 @@ class Remedies:
             case "other-ca" | "wrong-name" | "expired" | "trust" | "tls":
                 if endpoint.trust is None:
                     return f"{self._kubectl} -n {namespace} get secrets"
-                ref, key = endpoint.trust
+                ref, key = (*endpoint.authorities, endpoint.trust)[0]
                 # Print only the certificate, because a Secret also contains the private key.
                 field = f'index .data "{key}"'
                 template = f"base64decode ({field})" if ref.kind == "Secret" else field

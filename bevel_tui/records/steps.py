@@ -157,6 +157,8 @@ class Endpoint:
     administration: str | None = None
     #: the only paths that a route may expose; empty means all
     paths: tuple[str, ...] = ()
+    #: the CA certificates that the other nodes trust; if any can be read, checks use them instead of `trust`
+    authorities: tuple[tuple[ObjectRef, str], ...] = ()
 
     @property
     def over_tls(self) -> bool:

@@ -10,6 +10,9 @@ from typing import Literal
 
 #: in order from the client to the node
 HopKind = Literal["dns", "address", "node-port", "gateway", "service", "pod"]
+#: Where a fault can be: at a hop, in the client's own network, on the link from there to one cluster, or in a node's
+#: process that is slow to respond.
+Suspect = HopKind | Literal["client", "link", "program"]
 HopStatus = Literal["passed", "failed", "untested"]
 #: how a request was sent: from this machine, through a port forward, or from a probe pod
 Sender = Literal["here", "forward", "pod"]
@@ -39,6 +42,7 @@ OUTCOME_WORDS: dict[HopOutcome, str] = {
     "no-resolver": "gets no response from the cluster's DNS",
     "no-upstream": "gets no answer from the upstream name servers",
 }
+LOOKUP_FAILURES = frozenset[HopOutcome]({"no-record", "wrong-record", "no-resolver", "no-upstream"})
 #: no connection was established
 UNCONNECTED = frozenset[HopOutcome]({"refused", "timeout", "unreachable"})
 #: the request was lost, as opposed to getting a wrong response
@@ -124,6 +128,8 @@ class PathTrace:
     origin: str = "here"
     stops_at: HopKind | None = None
     cause: str = ""
+    #: where the fault can be, given the evidence
+    suspects: tuple[Suspect, ...] = ()
 
     @property
     def is_independent_of_node(self) -> bool:

@@ -120,7 +120,7 @@ def test_a_silent_chaincode_stops_its_endorsement():
         ("dial tcp: lookup peer0.example.test on 10.96.0.10:53: i/o timeout", "POD-RESOLVE", False),
         ("dial tcp 192.0.2.7:443: connect: connection refused", "NET-PARTITION", True),
         ("authentication handshake failed: x509: certificate has expired", "CERT-UNKNOWN", False),
-        ("evaluate timeout expired", "NET-PARTITION", False),
+        ("evaluate timeout expired", "LEDGER-REQUESTS", False),
     ],
 )
 def test_the_stage_of_a_failure_chooses_the_cause(error, code, blames_firewalls):

@@ -146,7 +146,8 @@ def test_an_outage_is_an_error_while_its_cause_may_pass():
         check.model_copy(update={"code": "tls-closed"}) if check.code == "tls-wrong-name" else check
         for check in snapshot.checks
     )
-    (root,) = diagnose(replace(snapshot, checks=checks)).roots
+    answers = tuple(one for one in snapshot.answers if one.state != "unasked")  # a rejected certificate cannot pass
+    (root,) = diagnose(replace(snapshot, checks=checks, answers=answers)).roots
     assert (root.code, root.severity) == ("LEDGER-OUTAGE", "error")
 
 

@@ -274,7 +274,7 @@ def test_one_peer_that_gets_through_is_enough(other, line):
 
 def test_organizations_in_one_cluster_can_be_kept_apart():
     network = describe("fabric", ("maker", "east", 3, 1), ("carrier", "east", 0, 1))
-    snapshot = relay(take(network, fabric_pages(each(1), each(3))), LOST)
+    snapshot = relay(take(network, fabric_pages(each(1), each(3))), LOST, ("maker/peer0", "carrier", "answers"))
     assert read_line(snapshot) == ("failed", "yes", "carrier")
     assert evaluate_health(snapshot, network).cuts == set()
     assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"]

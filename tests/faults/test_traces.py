@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from base64 import b64encode
 from dataclasses import replace
 from pathlib import Path
 
@@ -14,8 +15,10 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.reachability.trace.failures import is_traceable
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 from bevel_tui.views.host_table import list_check_problems
@@ -178,3 +181,17 @@ async def test_a_port_forward_that_breaks_is_not_a_failing_gateway(deployed):
     await inject(deployed, "forwarder-proxy-protocol")
     traces = [result.trace for result in await list_results(deployed) if is_traceable(result)]
     assert {trace.get_hop("gateway").status for trace in traces} == {"untested"}
+
+
+@with_deployed_copy("fabric-two-clusters")
+async def test_a_peer_is_not_verified_against_the_ca_in_its_own_secret(deployed):
+    client = get_site(deployed).client
+    host = f"peer0.carrier-net.{deployed.network.clusters[-1].domain}"
+    certificate, key = (b64encode(pem).decode() for pem in self_signed("peer0", [host, "peer0.carrier-net"]))
+    data = {"cacrt": certificate, "servercrt": certificate, "serverkey": key}
+    await client.patch(ObjectRef("v1", "Secret", "peer0-tls", "carrier-net"), {"data": data})
+    await client.delete(ObjectRef("v1", "Pod", "fabric-peernode-peer0-0", "carrier-net"))
+    await asyncio.sleep(20)
+    failures = {result.id: result for result in await list_results(deployed) if result.status == "failed"}
+    assert (failures["tls-handshake"].code, failures["tls-handshake"].trace.stops_at) == ("tls-other-ca", "pod")
+    assert failures["ledger-works"].facts["answer"] == "no", failures["ledger-works"].summary

@@ -79,6 +79,7 @@ class LedgerCauses:
         self._find_root = find_root
         self.is_interrupted = bool(self.health.stopped or self.find_outage(PARTITION))
         self.pods = list_path_pods(graph.snapshot, self.health)
+        self._needed_nodes = [state for state in self.health.nodes if state not in self.health.tolerated]
 
     def list_path_causes(self, reported: Sequence[Finding]) -> list[Finding]:
         """Return the root causes on the broken path in search order, or an empty list if the ledger is not impaired."""
@@ -159,9 +160,9 @@ class LedgerCauses:
         Nothing is yielded if another link, closer to the ledger, is broken too.
         """
         if finding.code == PARTITION:
-            yield from self._list_suspects(self._list_cut_off_senders(), self.health.nodes)
+            yield from self._list_suspects(self._list_cut_off_senders(), self._needed_nodes)
         elif finding.code == OUTAGE and self.health.stopped and not self.health.failed_nodes:
-            yield from self._list_suspects(self.health.nodes, ())
+            yield from self._list_suspects(self._needed_nodes, ())
         for broken in self._list_described_links(finding):
             if broken.link == "dns":
                 continue
@@ -176,7 +177,7 @@ class LedgerCauses:
 
     def _list_cut_off_senders(self) -> list[NodeState]:
         sources = {source for source, _ in (*self.health.cuts, *self.health.unreached)}
-        return [state for state in self.health.nodes if {state.cluster, state.node.organization} & sources]
+        return [state for state in self._needed_nodes if {state.cluster, state.node.organization} & sources]
 
     def list_errors(self, findings: Iterable[Finding]) -> list[Finding]:
         """Return the error-level findings that belong to this network."""
@@ -219,7 +220,8 @@ class LedgerCauses:
 
     def list_outage_causes(self, outage: Finding, reported: Sequence[Finding]) -> Iterator[Finding]:
         """Yield the possible root causes of a network-wide finding, from `reported` and from the manual changes."""
-        own = self.list_errors(reported)
+        tolerated = {name for state in self.health.tolerated for name in state.hosts}
+        own = [error for error in self.list_errors(reported) if error.name not in tolerated]
         obstacles = [self._find_root(finding) for finding in self._list_obstacles(own, self.health.nodes)]
         if outage.code == PARTITION:
             yield from (root for root in obstacles if not is_lost_contact(root))
@@ -227,7 +229,9 @@ class LedgerCauses:
             return
         yield from map(self._find_root, self._list_blamed(reported, [parse_key("", key) for key in outage.blames]))
         for broken in self.health.broken_links:
-            if broken.state in self.health.failed_nodes or not self.health.stopped:
+            if broken.state in self.health.failed_nodes or not (
+                self.health.stopped or broken.state in self.health.tolerated
+            ):
                 cause = self.find_link_cause(broken, reported)
                 if cause:
                     yield cause

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import extend_cause, propose_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod
-from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.logs.log_lines import find_age
+from bevel_tui.diagnosis.health.observations import list_recent_lines
+from bevel_tui.diagnosis.messages.failed_connections import FAILED_DIAL
 from bevel_tui.diagnosis.object_fields import find_service, find_service_pods, is_external, quote
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.reachability.trace.elimination import ConnectionFault
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
@@ -18,35 +18,25 @@ from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.enumerations import join_names
 
-_MAX_LOG_AGE_SECONDS = 60.0
-#: an address, followed by the error of a connection or DNS query that got no response [Go: net; Fabric: internal/pkg/comm]
-_LOST_CONNECTION = LazyRegex(
-    r"(?<![\w.-])(?P<host>[\w.-]{1,253}):(?P<port>\d{1,5}): (?:connect: )?"
-    r"(?:i/o timeout|connection timed out|no route to host|failed to create new connection: context deadline exceeded)"
-)
-
 
 def name_machines(finding: Finding, client: PathPod) -> Finding | None:
     """Rewrite a finding about a timeout between `client` and ready pods in its cluster. Otherwise, return None."""
     errors = [(finding.facts.quotation, 0.0)]
     if finding.code == "LEDGER-REQUESTS":  # counters show that requests fail, but only the log shows why
-        errors += _list_recent_lines(client)
+        errors += list_recent_lines(client.cluster, client.pod.namespace, client.pod.name)
     return next(filter(None, (_explain_error(finding, client, error, age) for error, age in errors)), None)
 
 
-def explain_hairpin(outage: Finding, clients: Sequence[PathPod], checks: Sequence[CheckResult]) -> Finding:
+def explain_hairpin(outage: Finding, faults: Sequence[ConnectionFault]) -> Finding:
     """Add to an outage that pods time out only at their own cluster's public address, if their logs show that."""
-    open_addresses = {one.target: one.cluster for one in checks if (one.id, one.status) == ("tcp-connect", "ok")}
-    timeouts = set()
-    for client in clients:
-        for line, _ in _list_recent_lines(client):
-            lost = _LOST_CONNECTION.search(line)
-            address = f"{lost['host']}:{lost['port']}" if lost else ""
-            if address in open_addresses:
-                timeouts.add((client.cluster.cluster, address))
-    if not timeouts or any(open_addresses[address] != cluster for cluster, address in timeouts):
+    lost = [
+        one.failure
+        for one in faults
+        if one.suspects == ("link",) and one.failure.address and one.failure.outcome != "refused"
+    ]
+    if not lost or any(one.origin != one.cluster for one in lost):
         return outage
-    cluster, address = min(timeouts)
+    cluster, address = min((one.cluster, f"{one.address}:{one.port}") for one in lost)
     outage = extend_cause(
         outage, f"Pods in {cluster} time out at their own gateway's address {address}, which this machine can reach."
     )
@@ -57,18 +47,9 @@ def explain_hairpin(outage: Finding, clients: Sequence[PathPod], checks: Sequenc
     )
 
 
-def _list_recent_lines(client: PathPod) -> Iterator[tuple[str, float]]:
-    """Yield a pod's recent log lines, with their ages in seconds."""
-    for key, lines in client.cluster.logs.items():
-        for line in reversed(lines) if key.startswith(f"{client.pod.namespace}/{client.pod.name}/") else ():
-            age = find_age(line, client.cluster.now)
-            if age is not None and age <= _MAX_LOG_AGE_SECONDS:
-                yield line, age
-
-
 def _explain_error(finding: Finding, client: PathPod, error: str, age: float) -> Finding | None:
-    lost = _LOST_CONNECTION.search(error)
-    if lost is None or not client.pod.is_ready:
+    lost = FAILED_DIAL.search(error)
+    if lost is None or lost["refused"] or not client.pod.is_ready:
         return None
     servers = _list_pods_at(client.cluster, lost["host"], client.pod.namespace)
     if not servers or not all(server.is_ready for server in servers):

@@ -44,7 +44,7 @@ def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: S
             located = _locate_lost_connection(ledger, root)
             explained = located or _add_node_facts(ledger, root)
             if root.code == OUTAGE:
-                explained = explain_hairpin(explained, ledger.pods, snapshot.checks)
+                explained = explain_hairpin(explained, ledger.health.faults)
             if is_symptom(root) and not located and not (root.trace and root.trace.cause):
                 explained = _quote_logs(_add_exclusions(ledger, explained), ledger, logs)
                 logs = []

@@ -223,7 +223,7 @@ class _CauseSearch:
         changes = (change for ledger in self._ledgers for change in ledger.list_changes(finding))
         if finding.code == "WL-ZERO":  # whoever scaled the workload may have changed other fields too
             yield from (one for one in neighbours if one.code == "CHANGED")
-        elif finding.code in list_codes("broken-link"):
+        elif finding.code in list_codes("broken-link") or (finding.code, finding.kind) == ("TLS-SERVED", "Ledger"):
             for key in finding.blames:
                 yield from self._by_subject.get(parse_key(finding.cluster, key), ())
             yield from (problem for ledger in self._ledgers for problem in ledger.list_link_problems(finding))

@@ -5,6 +5,7 @@ A trace locates a fault, while the cluster's objects may still explain it. A fin
 
 from __future__ import annotations
 
+from bevel_tui.reachability.trace.elimination import HERE, is_before_address
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.trace import LOST
 
@@ -18,6 +19,8 @@ def is_ruled_out_by_trace(candidate: Finding, finding: Finding) -> bool:
         return False
     if candidate.trace is not None and candidate.trace.cause:
         return candidate.trace.stops_at != trace.stops_at
+    if trace.origin == HERE and is_before_address(trace.suspects) and not trace.facts.source_ranges:
+        return candidate.kind != "NetworkPolicy"
     is_at_node = candidate.namespace == trace.facts.service.partition("/")[0] or candidate.kind == "Ledger"
     is_at_gateway = candidate.namespace == trace.facts.gateway.partition("/")[0]
     gateway = trace.get_hop("gateway")
@@ -45,6 +48,8 @@ def _locate_stop(finding: Finding) -> tuple[object, ...] | None:
     trace = finding.trace
     if trace is None or not trace.cause:
         return None
+    if trace.origin == HERE and is_before_address(trace.suspects):
+        return (HERE,)
     place = (finding.cluster, trace.origin, trace.stops_at)
     if trace.stops_at in _IN_FRONT:
         return place

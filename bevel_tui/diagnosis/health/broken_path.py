@@ -47,11 +47,16 @@ class PathPod(NamedTuple):
 
 
 def sort_links(health: Health) -> list[BrokenLink]:
-    """Return the broken links by impact: first those that stop the ledger, then those that block an organization."""
+    """Return the broken links by impact: first those that stop the ledger, and last those that the quorums tolerate."""
 
-    def rank(broken: BrokenLink) -> tuple[bool, bool, bool]:
+    def rank(broken: BrokenLink) -> tuple[bool, ...]:
         is_blocking = broken.state.node.organization in health.blocked
-        return broken.state not in health.failed_nodes, broken.is_unconfirmed, not is_blocking
+        return (
+            broken.state not in health.failed_nodes,
+            broken.state in health.tolerated,
+            broken.is_unconfirmed,
+            not is_blocking,
+        )
 
     return sorted((broken for broken in health.broken_links if broken.link != "download"), key=rank)
 

@@ -2,11 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import permutations
 
-from bevel_tui.diagnosis.health.model import Availability, BrokenLink, Health, describe_failures, rank_availability
+from bevel_tui.diagnosis.health.model import (
+    DISABLING,
+    VOTER_ROLES,
+    Availability,
+    BrokenLink,
+    Health,
+    Partners,
+    describe_failures,
+    rank_availability,
+)
+from bevel_tui.diagnosis.health.observations import list_observations
 from bevel_tui.diagnosis.health.packet_loss import find_packet_losses, has_intermittent_relays
 from bevel_tui.diagnosis.health.partitions import (
     add_splits,
@@ -16,6 +26,7 @@ from bevel_tui.diagnosis.health.partitions import (
     has_recent_block,
     is_connected_to_all,
     list_peer_reports,
+    observe_peers,
 )
 from bevel_tui.diagnosis.health.paths import PathEvaluator, list_ledger_failures, list_other_ledgers
 from bevel_tui.diagnosis.health.quorum_health import YES, ServiceEvaluator, describe_unqueried
@@ -23,6 +34,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, l
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
 from bevel_tui.platforms.common.quorums import NodeQuorum, Service
 from bevel_tui.reachability.channel_health import evaluate_channels
+from bevel_tui.reachability.trace.elimination import eliminate
 from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
@@ -141,15 +153,47 @@ def _use_listed_voters(network: NetworkFacts, shape: LedgerShape, service: Servi
 
 
 def _evaluate_paths(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> Health:
-    links = tuple(PathEvaluator(snapshot, network, shape, health).find_broken_links())
-    unreached = find_unreached(snapshot, health.nodes, links)
-    health = replace(health, broken_links=links)
+    health = replace(health, broken_links=tuple(PathEvaluator(snapshot, network, shape, health).find_broken_links()))
+    observations = list(list_observations(snapshot, network, shape, health))
+    # Nodes of different ledgers reject each other even if the link works, and those on a joined chain don't need it.
+    needs_links = not list_other_ledgers(snapshot) and not health.is_joined
+    observations += observe_peers(snapshot, health, shape) if needs_links else ()
+    health = replace(health, faults=tuple(eliminate(observations)))
+    if health.shut_out_from:  # those checks say nothing about the ledger, and may hide another broken link
+        health = replace(
+            health, broken_links=tuple(PathEvaluator(snapshot, network, shape, health).find_broken_links())
+        )
+    unreached = find_unreached(observations)
     health = replace(health, packet_losses=tuple(find_packet_losses(snapshot, network, health)))
     if health.packet_losses and has_intermittent_relays(health.nodes):
         unreached = frozenset()  # the link is lossy rather than cut, so a lost request proves nothing
-    # Nodes of different ledgers reject each other even if the link works, and those on a joined chain don't need it.
-    if not list_other_ledgers(snapshot) and not health.is_joined:
-        health = add_splits(snapshot, health, shape, unreached)
+    if needs_links:
+        health = add_splits(snapshot, health, unreached)
+    health = _evaluate_services(snapshot, shape, health, unreached)
+    return replace(health, tolerated=tuple(_list_tolerated_nodes(shape, health)))
+
+
+def _list_tolerated_nodes(shape: LedgerShape, health: Health) -> Iterator[NodeState]:
+    """Yield the failed nodes whose services all have a quorum without any of the failed nodes."""
+    failed = [
+        one.state for one in health.broken_links if one.link in {"pod", "program", *DISABLING} - {"ahead", "fork"}
+    ]
+    working = {state.node for state in health.nodes if state not in failed}
+    for state in failed:
+        services = [service for service in shape.services if state.node in service.quorum.list_nodes()]
+        may_stop_voting = state.node.role in VOTER_ROLES and health.is_consensus_down and not health.cuts
+        may_block_clients = (
+            state.node.role == "validator" and state.node.organization in health.blocked and not health.cuts
+        )
+        is_needed = state in health.failed_nodes or may_stop_voting or may_block_clients
+        if not is_needed and all(service.quorum.is_met(working) for service in services):
+            yield state
+
+
+def _evaluate_services(
+    snapshot: Snapshot, shape: LedgerShape, health: Health, unreached: frozenset[Partners]
+) -> Health:
+    links = health.broken_links
     evaluator = ServiceEvaluator(snapshot, shape, health, unreached)
     services = [(service, evaluator.evaluate_service(service)) for service in evaluator.list_services()]
     entries = _list_entry_nodes(evaluator, shape)
@@ -194,7 +238,8 @@ def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
     """
     links = [broken for broken in health.broken_links if not broken.is_unconfirmed]
     if any(broken.link != "requests" for broken in links) and has_failed_relay:
-        return replace(health, answer="no", reason=_describe_fault(health))
+        obstacle = next((broken.reason for broken in links if broken.host and not health.is_split), "")
+        return replace(health, answer="no", reason=obstacle or _describe_fault(health))
     reason = health.organizations[health.blocked[0]].reason
     if links and all(broken.may_be_local for broken in links):
         return replace(health, answer="unknown", reason=f"no node is reachable from this machine: {reason}")
@@ -308,6 +353,11 @@ def _describe_restriction(health: Health) -> str:
         is_ours = any(s.node.organization == name and s.node.managed and s.state != "absent" for s in health.nodes)
         if verdict.answer == "unknown" and is_ours:
             return f"possibly not from {name}: {verdict.reason}"
+    for one in health.faults:
+        if one.failure.source == "probe" and one.suspects == ("link",):
+            return f"pods in {one.failure.origin} cannot open new connections to {one.failure.cluster}"
+    if health.shut_out_from:
+        return f"this machine cannot reach {join_names(health.shut_out_from, most=3)}"
     return next((broken.reason for broken in health.broken_links), "")
 
 

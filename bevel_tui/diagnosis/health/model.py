@@ -15,6 +15,7 @@ from typing import Literal
 
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.reachability.channel_health import ChannelHealth
+from bevel_tui.reachability.trace.elimination import ConnectionFault
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.measurements import ConnectionCounts
 from bevel_tui.records.text.enumerations import join_names
@@ -22,6 +23,7 @@ from bevel_tui.records.trace import HopKind
 
 Answer = Literal["yes", "no", "unknown"]
 #: The links from the client to the ledger: the hops of a trace, and then those within the node and beyond it.
+#: - ``certificate``: the node serves a TLS certificate that its clients and the other nodes reject.
 #: - ``requests``: client requests fail on a node that otherwise works.
 #: - ``peers``: the node has no peers, although other nodes do.
 #: - ``blocks``: the node is not receiving new blocks.
@@ -30,10 +32,10 @@ Answer = Literal["yes", "no", "unknown"]
 #: - ``ahead``: the node has blocks that the orderers have lost.
 #: - ``fork``: the node has other blocks than the voters.
 Link = HopKind | Literal[
-    "program", "requests", "chaincode", "channel", "peers", "blocks", "download", "vote", "ahead", "fork",
+    "program", "certificate", "requests", "chaincode", "channel", "peers", "blocks", "download", "vote", "ahead", "fork",
 ]  # fmt: skip
 #: links that, when broken, keep a running node from counting towards a service's quorum
-DISABLING = frozenset[Link]({"chaincode", "channel", "vote", "peers", "ahead", "fork"})
+DISABLING = frozenset[Link]({"certificate", "chaincode", "channel", "vote", "peers", "ahead", "fork"})
 VOTER_ROLES = frozenset({"validator", "orderer"})
 #: describes a node that responds on a forwarded port but not through its gateway
 UNREACHED_POD = "is responding, but its gateway cannot connect to it"
@@ -131,6 +133,8 @@ class Health:
     - `channels`: the state of each channel according to the nodes' metrics, by name.
     - `stopped`: the names of the services that are down. Empty for a network that is not deployed.
     - `failed_nodes`: the failed nodes that these services need.
+    - `tolerated`: the failed nodes that no quorum and no organization depends on.
+    - `faults`: the failed connections, each with the suspects that fit all observations.
     - `cuts`: the directions in which clusters cannot connect.
     - `unreached`: pairs of organizations whose nodes cannot connect, although nothing else on that path is broken.
     - `dns_failures`: the clusters whose nodes have lost contact and cannot resolve names.
@@ -154,6 +158,8 @@ class Health:
     channels: dict[str, ChannelHealth] = field(default_factory=dict, repr=False)
     stopped: tuple[str, ...] = ()
     failed_nodes: tuple[NodeState, ...] = ()
+    tolerated: tuple[NodeState, ...] = field(default=(), repr=False)
+    faults: tuple[ConnectionFault, ...] = field(default=(), repr=False)
     cuts: frozenset[Direction] = frozenset()
     unreached: frozenset[Partners] = frozenset()
     dns_failures: tuple[str, ...] = ()
@@ -190,6 +196,11 @@ class Health:
     def is_split(self) -> bool:
         """Whether some nodes cannot connect to others."""
         return bool(self.cuts or self.unreached)
+
+    @property
+    def shut_out_from(self) -> list[str]:
+        """The clusters whose gateways only this machine cannot reach."""
+        return sorted({fault.failure.cluster for fault in self.faults if fault.is_local})
 
     @property
     def note(self) -> str:

@@ -8,6 +8,8 @@ does, because it is addressed to one organization, and so does a list of the pee
 Gossip uses a connection in both directions regardless of which side opened it, so peer counts do not reveal a cut in
 only one direction. Such a cut shows up in the requests that peers forward to other organizations, or as peers that fall
 behind. Nodes that have just started are not used as evidence.
+
+These signs are only observations. They become a partition if `eliminate` leaves the link as a suspect.
 """
 
 from __future__ import annotations
@@ -18,13 +20,15 @@ from itertools import permutations, product
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Health, Partners
-from bevel_tui.diagnosis.messages.failed_connections import find_stage
+from bevel_tui.diagnosis.messages.failed_connections import classify_connection_error
 from bevel_tui.diagnosis.object_fields import list_stopped_name_servers
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.reachability.channel_health import LATENESS
-from bevel_tui.records.snapshot import LedgerMetrics, ProcessQueryResult, Snapshot
+from bevel_tui.reachability.trace.elimination import ConnectionFault, Observation
+from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
 from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.trace import LOOKUP_FAILURES
 
 
 class NodeReport(NamedTuple):
@@ -109,30 +113,65 @@ def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
     return [report.source for report in reports if report.figures.waiting and report.figures.peers]
 
 
-def add_splits(snapshot: Snapshot, health: Health, shape: LedgerShape, unreached: frozenset[Partners]) -> Health:
+def observe_peers(snapshot: Snapshot, health: Health, shape: LedgerShape) -> Iterator[Observation]:
+    """Yield the open and the lost connections between clusters that the nodes' metrics show."""
+    # A node whose certificate is rejected has no peers, however well the link works.
+    rejected = [broken.state for broken in health.broken_links if broken.link == "certificate"]
+    states = [state for state in health.nodes if state not in rejected]
+    isolated = [broken.state for broken in health.broken_links if broken.link == "peers"]
+    witnesses = [state for state in states if state not in isolated or _may_be_cut_off(snapshot, state)]
+    for service in (service for service in shape.services if service.kind == "consensus"):
+        pairs = (
+            *_find_cuts_between_peers(shape, witnesses, isolated, service.channel),
+            *_find_cuts_between_voters(states, service),
+        )
+        lost = {(source, target) for pair in pairs for source, target in permutations(pair, 2)}
+        lost.update(_find_one_way_cuts(states, health.broken_links, service.channel))
+        yield from (Observation("peers", *direction, "closed", narrowed_to=("link",)) for direction in sorted(lost))
+        reports = list_peer_reports(states, service.channel)
+        connected = {
+            one.source.cluster
+            for one in reports
+            if is_connected_to_all(one, reports, states) and has_recent_block(shape, one)
+        }
+        yield from (
+            Observation("peers", source, target, "ok", is_new=False) for source, target in permutations(connected, 2)
+        )
+
+
+def add_splits(snapshot: Snapshot, health: Health, unreached: frozenset[Partners]) -> Health:
     """Return a copy of `health` that records which clusters and organizations cannot connect to each other.
 
-    A pair in `unreached` is skipped if the target organization is also unreachable from this machine, because that
-    broken link is closer to the ledger and already explains the failure.
+    A relayed query only counts if it was lost on the way, and no broken link of its target explains that.
     """
     states = health.nodes
-    links = health.broken_links
-    unexplained = frozenset(partners for partners in unreached if partners[1] not in _list_obstructed(links))
-    cuts = _find_unreached_clusters(states, unexplained)
-    isolated = [broken.state for broken in links if broken.link == "peers"]
-    witnesses = [state for state in states if state not in isolated or _may_be_cut_off(snapshot, state)]
-    for service in shape.services:
-        if service.kind == "consensus":
-            pairs = (
-                *_find_cuts_between_peers(shape, witnesses, isolated, service.channel),
-                *_find_cuts_between_voters(states, service),
-            )
-            cuts.update((source, target) for pair in pairs for source, target in permutations(pair, 2))
-            cuts.update(_find_one_way_cuts(states, links, service.channel))
+    cuts = {
+        (one.failure.origin, one.failure.cluster)
+        for one in health.faults
+        if one.failure.source == "peers" and one.suspects
+    }
+    clusters = {state.node.organization: state.cluster for state in states}
+    arrived = {(s.cluster, clusters.get(one.partner)) for s in states for one in s.relayed if one.state == "answers"}
+    unexplained = set()
+    for fault in list_unexplained_relays(health):
+        failure = fault.failure
+        sender, partner = failure.organizations
+        if (
+            (sender, partner) not in unreached
+            or "program" in fault.suspects
+            or failure.outcome in ("certificate", "not-tls")
+        ):
+            continue
+        unexplained.add((sender, partner))
+        if {"dns", "link"}.intersection(fault.suspects) and failure.cluster not in ("", failure.origin):
+            cuts |= {(failure.origin, failure.cluster)} - arrived
     sources = {source for source, _ in (*cuts, *unexplained)}
     senders = [state for state in states if {state.cluster, state.node.organization} & sources]
-    dns_failures = {state.cluster for state in (*senders, *isolated) if _has_dns_failure(snapshot, state)}
-    return replace(health, cuts=frozenset(cuts), unreached=unexplained, dns_failures=tuple(sorted(dns_failures)))
+    senders += (broken.state for broken in health.broken_links if broken.link == "peers")
+    dns_failures = {state.cluster for state in senders if _has_dns_failure(snapshot, state)}
+    return replace(
+        health, cuts=frozenset(cuts), unreached=frozenset(unexplained), dns_failures=tuple(sorted(dns_failures))
+    )
 
 
 def _may_be_cut_off(snapshot: Snapshot, isolated: NodeState) -> bool:
@@ -148,7 +187,9 @@ def _has_dns_failure(snapshot: Snapshot, state: NodeState) -> bool:
     cluster = snapshot.cluster(state.cluster)
     if cluster is not None and list_stopped_name_servers(cluster):
         return True
-    return any(read.state == "silent" and find_stage(read.detail) == "name" for read in state.relayed)
+    return any(
+        read.state == "silent" and classify_connection_error(read.detail) in LOOKUP_FAILURES for read in state.relayed
+    )
 
 
 def describe_dns_failures(health: Health) -> str:
@@ -156,48 +197,18 @@ def describe_dns_failures(health: Health) -> str:
     return f"DNS lookups are failing in {join_names(health.dns_failures, most=3)}" if health.dns_failures else ""
 
 
-def _list_obstructed(links: Sequence[BrokenLink]) -> set[str]:
-    return {broken.state.node.organization for broken in links if broken.host}
+def list_unexplained_relays(health: Health) -> list[ConnectionFault]:
+    """Return the faults of the relayed queries whose target has no broken link that would explain them."""
+    obstructed = {one.state.node.organization for one in health.broken_links if one.host or one.link == "certificate"}
+    relays = (fault for fault in health.faults if fault.failure.source == "relay")
+    return [fault for fault in relays if fault.failure.organizations[1] not in obstructed]
 
 
-def find_unreached(snapshot: Snapshot, states: Sequence[NodeState], links: Sequence[BrokenLink]) -> frozenset[Partners]:
-    """Return the (from, to) pairs of organizations for which no relayed request got a response.
-
-    A failed request is ignored if the target node is down. It is also ignored if that node has just started, unless a
-    check found that the path to the node is blocked.
-    """
-    obstructed = _list_obstructed(links)
-    excused = {
-        (state.node.organization, state.node.role)
-        for state in states
-        if state.state == "down" or (state.settled > snapshot.taken and state.node.organization not in obstructed)
-    }
-    outcomes: dict[Partners, set[str]] = {}
-    for state in states:
-        for answer in _list_conclusive_responses(snapshot, state):
-            if (answer.partner, state.node.role) not in excused:
-                outcomes.setdefault((answer.organization, answer.partner), set()).add(answer.state)
-    return frozenset(partners for partners in outcomes if outcomes[partners] == {"silent"})
-
-
-def _list_conclusive_responses(snapshot: Snapshot, state: NodeState) -> Sequence[ProcessQueryResult]:
-    """Return the results of a node's relayed requests that count as evidence.
-
-    A node that has just started may not be connected yet, so only its successes and its DNS or TLS failures count.
-    """
-    if state.state != "ready":
-        return ()
-    if state.settled <= snapshot.taken:
-        return state.relayed
-    return [one for one in state.relayed if one.state == "answers" or find_stage(one.detail) in {"name", "TLS"}]
-
-
-def _find_unreached_clusters(states: Sequence[NodeState], unreached: frozenset[Partners]) -> set[Direction]:
-    """Return the directions between clusters in which a request was lost and none got through."""
-    clusters = {state.node.organization: state.cluster for state in states}
-    lost = {(clusters[source], clusters[target]) for source, target in unreached if target in clusters}
-    arrived = {(s.cluster, clusters.get(one.partner)) for s in states for one in s.relayed if one.state == "answers"}
-    return {(source, target) for source, target in lost - arrived if source != target}
+def find_unreached(observations: Sequence[Observation]) -> frozenset[Partners]:
+    """Return the (from, to) pairs of organizations for which no relayed query got a response."""
+    relays = [one for one in observations if one.source == "relay"]
+    lost = {one.organizations for one in relays} - {one.organizations for one in relays if one.outcome == "ok"}
+    return frozenset((sender, partner) for sender, partner in lost)
 
 
 def describe_split(health: Health) -> str:
@@ -219,6 +230,17 @@ def describe_unreached(unreached: Iterable[Partners]) -> str:
     if sources == targets:
         return f"the peers of {join_names(sources, most=3)} cannot reach each other"
     return f"the peers of {join_names(sources, most=3)} cannot reach those of {join_names(targets, most=3)}"
+
+
+def describe_failed_relays(health: Health, unreached: Sequence[Partners]) -> str:
+    """Return a clause about one organization's failed queries. It says "cannot reach" only if they were lost."""
+    for fault in list_unexplained_relays(health):
+        sender, partner = fault.failure.organizations
+        if (sender, partner) in unreached and (sender, partner) not in health.unreached:
+            if fault.failure.outcome == "silent":
+                return f"requests from the peers of {sender} to those of {partner} are timing out"
+            return f"TLS handshakes between the peers of {sender} and {partner} are failing"
+    return describe_unreached(unreached)
 
 
 def describe_cuts(cuts: Iterable[Direction]) -> str:

@@ -10,9 +10,11 @@ from bevel_tui.diagnosis.health.forks import find_diverged_nodes
 from bevel_tui.diagnosis.health.joined_chain import find_chain_link
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures
 from bevel_tui.diagnosis.health.request_errors import RequestEvaluator
+from bevel_tui.diagnosis.messages.failed_connections import INVALID_CERTIFICATE
 from bevel_tui.diagnosis.object_fields import find_service_pods
 from bevel_tui.diagnosis.relations.failed_checks import infer_trace, locate_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.reachability.trace.failures import CHECKED_HOPS
 from bevel_tui.records.checks import CheckResult, split_target
@@ -48,7 +50,10 @@ class PathEvaluator:
         self._diverged = {} if list_other_ledgers(snapshot) else find_diverged_nodes(snapshot, network, health)
         self._channels = _exclude_nodes(health.channels, self._diverged.values())
         failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in CHECKED_HOPS]
-        failures = [infer_trace(snapshot, check) for check in failures if check.code != _UNVERIFIED]
+        local = [fault.failure.check for fault in health.faults if fault.is_local]
+        failures = [
+            infer_trace(snapshot, check) for check in failures if check.code != _UNVERIFIED and check not in local
+        ]
         self._failures = sorted(failures, key=lambda check: list(CHECKED_HOPS).index(check.id))
         request_timeout = shape.metrics.choose_request_timeout(shape.network.probe.timeout) if shape.metrics else 0.0
         self._requests = RequestEvaluator(snapshot, health.nodes, request_timeout)
@@ -83,11 +88,33 @@ class PathEvaluator:
             finders = [self._find_chain_link, *finders[finders.index(self._find_failed_check) :]]
         elif state.settled <= self._snapshot.taken:
             finders = [self._find_missing_channels, _find_missing_vote, self._find_left_channel, *finders]
-        for find in finders:
+        for find in (self._find_invalid_certificate, *finders):
             link = find(state)
             if link:
                 return link
         return None
+
+    def _find_invalid_certificate(self, state: NodeState) -> BrokenLink | None:
+        """Detect a certificate that was rejected on a direct connection to the node, however recently it started."""
+        checked = self._find_failed_check(state)
+        if checked and checked.check and checked.check.code not in WRONG_CERTIFICATE:
+            checked = None
+        if checked and checked.check and checked.check.code == "tls-expired" and self._is_trusted_by_partners(state):
+            return None  # expiry needs no restart, so open connections keep working
+        errors = [
+            one.detail for one in state.relayed if one.state == "unasked" and INVALID_CERTIFICATE.search(one.detail)
+        ]
+        if checked and checked.check and (errors or checked.link == "pod"):
+            reason = f"{state.node} serves an invalid TLS certificate ({checked.check.summary.rstrip('.')})"
+            return replace(checked, link="certificate", reason=reason)
+        if not errors or self._is_trusted_by_partners(state):
+            return None
+        return BrokenLink("certificate", state, f"{state.node} serves an invalid TLS certificate", error=errors[0])
+
+    def _is_trusted_by_partners(self, state: NodeState) -> bool:
+        """Return whether other organizations still use a node, on open connections or with other TLS roots."""
+        reached = {one.partner for other in self._states for one in other.relayed if one.state == "answers"}
+        return state.node.organization in reached and any(figures.peers for figures in state.figures)
 
     def _find_chain_link(self, state: NodeState) -> BrokenLink | None:
         return find_chain_link(self._snapshot, self._shape, state)

@@ -26,7 +26,7 @@ from bevel_tui.diagnosis.health.partitions import (
     count_seen,
     describe_cuts,
     describe_dns_failures,
-    describe_unreached,
+    describe_failed_relays,
     group_by_cluster,
     list_missed,
     list_peer_reports,
@@ -53,6 +53,7 @@ class ServiceEvaluator:
     def __init__(self, snapshot: Snapshot, shape: LedgerShape, health: Health, unreached: frozenset[Partners]) -> None:
         self._snapshot = snapshot
         self._shape = shape
+        self._health = health
         self._unreached = unreached
         states = health.nodes
         self._states = states
@@ -153,6 +154,9 @@ class ServiceEvaluator:
 
     def _report_failed_nodes(self, service: Service, disabled: Mapping[LedgerNode, str]) -> Availability:
         down = [state for state in self.list_states(service) if state.state == "down"]
+        # The quorum may tolerate the nodes that are down, and be lost only through those that are disabled.
+        if service.quorum.is_met(self._possible) and not service.quorum.is_met(self._by_node.keys() - disabled.keys()):
+            down = []
         if down:
             cause = describe_failures(down)
         else:
@@ -198,7 +202,7 @@ class ServiceEvaluator:
         unreached = [partners for partners in self._unreached if partners[0] == organization]
         reachable = {node for node in reachable if (organization, node.organization) not in unreached}
         if unreached and not service.quorum.is_met(reachable):
-            return Availability("no", self._dns_failure or describe_unreached(unreached))
+            return Availability("no", self._dns_failure or describe_failed_relays(self._health, unreached))
         verdict = self._evaluate_gossip(service, organization, cluster, reachable)
         if verdict.answer == "yes" and not service.quorum.is_met(reachable - self._list_obstructed(organization)):
             return Availability("unknown", f"{organization} may be unable to connect to enough endorsers")

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from functools import lru_cache
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.trace import HopOutcome
 
 #: the TCP connection succeeded, so routing and closed ports are ruled out [Go: net/http]
 SLOW_HANDSHAKE = "TLS handshake timeout"
@@ -29,6 +30,15 @@ _HTTP_ERROR = LazyRegex(
 _FAILED_LOOKUP = LazyRegex(
     r"(?:Could not resolve host:|\blookup(?= \S+ on )|UnknownHostException:?|\bEAI_AGAIN|in name resolution|DNS query resolved)"
     r"(?: (?P<host>[\w-]+\.[\w.-]*\w))?"
+)
+#: an address, followed by the error of a connection or DNS query to it [Go: net; Fabric: internal/pkg/comm]
+FAILED_DIAL = LazyRegex(
+    r"(?<![\w.-])(?P<host>[\w.-]{1,253}):(?P<port>\d{1,5})'?: (?:connect: )?(?:(?P<refused>connection refused)|"
+    r"i/o timeout|connection timed out|no route to host|failed to create new connection: context deadline exceeded)"
+)
+#: a certificate that no client of its CA accepts, whichever name it uses [OpenSSL: crypto/x509/x509_txt.c]
+INVALID_CERTIFICATE = LazyRegex(
+    r"unable to get (?:local )?issuer|self.signed certificate|certificate (?:has expired|signature failure)"
 )
 #: getaddrinfo(3)
 _NO_NAME_SERVER = LazyRegex(r"Temporary failure in name resolution|\bEAI_AGAIN\b")
@@ -59,16 +69,17 @@ def find_failed_lookup(finding: Finding) -> FailedLookup | None:
     return FailedLookup(host, _NO_NAME_SERVER.search(finding.facts.quotation) is not None)
 
 
-def find_stage(error: str) -> Literal["name", "connection", "TLS", "answer"]:
-    """Return the stage at which a gRPC request failed, based on its error [grpc-go: transport/http2_client.go].
-
-    A plain timeout does not reveal the stage, and is returned as "answer".
-    """
+def classify_connection_error(error: str) -> HopOutcome:
+    """Return how far a gRPC request got [grpc-go: transport/http2_client.go]. A plain timeout does not reveal that."""
     if _FAILED_LOOKUP.search(error) or "no such host" in error:
-        return "name"
+        return "no-record" if "no such host" in error else "no-resolver"
     if "x509:" in error or " tls:" in error:
-        return "TLS"
-    return "connection" if "dial tcp" in error else "answer"
+        return "certificate" if "x509:" in error or "certificate" in error else "not-tls"
+    if "dial tcp" in error and "failed to create new connection: context" not in error:
+        if "refused" in error:
+            return "refused"
+        return "unreachable" if "no route" in error or "unreachable" in error else "timeout"
+    return "closed" if "EOF" in error or "connection reset" in error else "silent"
 
 
 def states_protocol_error(text: str) -> bool:

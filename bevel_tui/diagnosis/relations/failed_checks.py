@@ -5,25 +5,35 @@ A check without a trace, as in old snapshots, gets one in which all hops behind 
 
 from __future__ import annotations
 
+from dataclasses import replace
+
+from bevel_tui.reachability.trace.elimination import is_before_address
 from bevel_tui.reachability.trace.failures import CHECKED_HOPS, read_http_status, read_outcome
 from bevel_tui.records.checks import FORWARDED_FACT, CheckResult, split_target
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.trace import LOST, HopAttempt, HopKind, PathTrace
+from bevel_tui.records.trace import LOST, HopAttempt, HopKind, PathTrace, Suspect
 
 _REASON = "no trace was recorded; `bevel-tui check` runs one"
 
 
-def infer_trace(snapshot: Snapshot, result: CheckResult) -> CheckResult:
-    """Add a trace to a failed check if its error, shared by all hostnames on its port, points to the public address."""
+def infer_trace(snapshot: Snapshot, result: CheckResult, suspects: tuple[Suspect, ...] = ()) -> CheckResult:
+    """Add a trace to a failed check if its error, shared by all hostnames on its port, points to the public address.
+
+    `suspects` are those that all observations have left. They refine a trace that stops at that address.
+    """
     outcome = read_outcome(result)
     cluster = snapshot.cluster(result.cluster)
-    if result.trace is not None or outcome == "ok" or cluster is None:
+    if outcome == "ok" or cluster is None:
         return result
     from bevel_tui.reachability.trace.explain import attach_trace, explain_trace  # only needed after a failure
     from bevel_tui.reachability.trace.hops import evaluate_hop
     from bevel_tui.reachability.trace.layout import PathLayout, PathObjects
 
+    if result.trace is not None:
+        is_refined = is_before_address(suspects) or (suspects and result.trace.stops_at == "address")
+        trace = replace(result.trace, suspects=suspects)
+        return attach_trace(result, trace, cluster.context or cluster.cluster) if is_refined else result
     host, port = split_target(result.target)
     checks = [check for check in snapshot.checks if (check.cluster, check.vantage) == (result.cluster, "here")]
     on_port = [check for check in checks if split_target(check.target)[1] == port]
@@ -42,7 +52,7 @@ def infer_trace(snapshot: Snapshot, result: CheckResult) -> CheckResult:
         evaluate_hop("pod", endpoint.release, (), _REASON),
     )
     facts = layout.describe([endpoint.port], is_forwarded=any(FORWARDED_FACT in check.facts for check in checks))
-    trace = PathTrace(endpoint.host, result.cluster, outcome, hops, facts)
+    trace = PathTrace(endpoint.host, result.cluster, outcome, hops, facts, suspects=suspects)
     return attach_trace(result, trace, cluster.context or cluster.cluster) if explain_trace(trace).cause else result
 
 

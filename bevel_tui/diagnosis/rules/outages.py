@@ -6,30 +6,32 @@ These cover ledger outages, and failures along the request path that do not show
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from itertools import chain
 
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.health import joined_chain
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, join_node_names
-from bevel_tui.diagnosis.health.partitions import describe_split
+from bevel_tui.diagnosis.health.partitions import describe_failed_relays, describe_split, list_unexplained_relays
 from bevel_tui.diagnosis.health.quorum_health import describe_stuck_pools
 from bevel_tui.diagnosis.health.request_errors import CHECK_CHAINCODE
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_problem_line
-from bevel_tui.diagnosis.messages.failed_connections import find_stage
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.reachability.trace.elimination import ConnectionFault
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.trace import LOOKUP_FAILURES, LOST, UNCONNECTED
 
 HUNG = "POD-HUNG"
 PARTITION = "NET-PARTITION"
@@ -59,6 +61,14 @@ _REJOIN_MANUALLY = "Read the node's log. If the node was removed from the channe
 _RESTORE_KEY = (
     "The ledger does not recognize the node's key. Restore the node's Secret from a backup, and restart its pod."
 )
+_RESTORE_CERTIFICATE = (
+    "Put a current certificate from the organization's CA, and its key, back into the node's TLS Secret, for example from a "
+    "backup. Then restart the pod. To list the certificates, run:"
+)
+_LINK_OR_PEER = (
+    "Either the connection between the peers is losing packets, or a peer is too slow to respond. If a new connection "
+    "from a pod works, read the peers' logs, and otherwise follow the result of that test. To run it:"
+)
 _STOP_ORDERERS = (
     "Stop all clients and the orderers now: new blocks fork the channel, and orderers cannot fetch blocks from peers. "
     "If you have newer orderer volumes, restore those. Otherwise, list the transactions that only the peers have, save "
@@ -74,6 +84,7 @@ _LINK_REMEDIES = {
     "requests": ("LEDGER-REQUESTS", "Read the node's log for the error. To send a test transaction, run:", "check --transaction"),
     "chaincode": ("LEDGER-REQUESTS", f"{CHECK_CHAINCODE} To query each chaincode, run:", "check"),
     "channel": ("LEDGER-CHANNEL", "The node has lost its volume or failed to join. Deploy again to rejoin the channel:", "deploy"),
+    "certificate": ("TLS-SERVED", _RESTORE_CERTIFICATE, "certificates"),
     "vote": ("LEDGER-VOTE", f"{_RESTORE_KEY} To see what a deployment would change, run:", "plan --diff"),
     "ahead": ("LEDGER-AHEAD", _STOP_ORDERERS, ""),
     "fork": ("LEDGER-FORK", _SAVE_BRANCHES, ""),
@@ -98,21 +109,6 @@ _LOOKUP_ERRORS = {
     "server misbehaving": " The cluster's DNS responds with a server failure.",
     "i/o timeout": " The cluster's DNS is not responding.",
 }
-#: for each stage at which a request to another organization can fail: the code, cause, remedy and command
-_STAGE_PROBLEMS = {
-    "name": (
-        "POD-RESOLVE",
-        "Node {node} cannot resolve the DNS name of one of {partner}'s peers.",
-        "Check the cluster's DNS and its upstream name servers:",
-        _DNS_LOGS,
-    ),
-    "TLS": (
-        "CERT-UNKNOWN",
-        "The TLS handshake between {node} and one of {partner}'s peers is failing.",
-        "Compare the certificate at that address with the channel's TLS CA.",
-        None,
-    ),
-}
 
 
 @snapshot_rule
@@ -121,8 +117,9 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
     for network in snapshot.networks:
         health = evaluate_health(snapshot, network)
         yield from _report_links(snapshot, network, health)
+        yield from _report_failed_relays(network, health)
         if health.is_split:
-            yield from _report_partition(network, health)
+            yield _report_partition(network, health)
         elif health.stuck_pools:
             yield _report_stuck_pools(network, health)
         elif health.packet_losses and not health.failed_nodes:
@@ -144,7 +141,7 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
             yield _report_lost_readiness(snapshot, state)
         elif broken.link in {"pod", "program"} and state.pod and check is None:
             yield from _report_hang(snapshot, state)
-        elif broken.link in _LINK_REMEDIES:
+        elif broken.link in _LINK_REMEDIES and check is None:
             yield _report_link(snapshot, network, health, broken)
         elif check is not None and not _is_traced(check) and _is_unreachable_from_gateway(snapshot, state, check.code):
             clause = f"Node {state.node} {UNREACHED_POD}."
@@ -310,34 +307,57 @@ def _list_logged_problems(snapshot: Snapshot, state: NodeState) -> list[str]:
     return [line for key, log in logs if key.startswith(prefix) for line in log if is_problem_line(line)]
 
 
-def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding]:
-    """Report a network partition, plus any DNS or TLS failure that explains it.
+def _report_failed_relays(network: NetworkFacts, health: Health) -> Iterator[Finding]:
+    """Report the relayed queries that failed for a reason other than a lost connection, once for each reason."""
+    errors = {(*one.failure.organizations, one.failure.error): one for one in list_unexplained_relays(health)}
+    findings = []
+    for state, answer in _list_unanswered_requests(health.nodes):
+        fault = errors.get((answer.organization, answer.partner, answer.detail))
+        if fault is None:
+            continue
+        report = partial(_locate_pod(state).report, evidence=[answer.detail], facts=_NAMES_NODE)
+        if fault.failure.outcome in LOOKUP_FAILURES:
+            cause = f"Node {state.node} cannot resolve the DNS name of one of {answer.partner}'s peers."
+            cause += "".join(sentence for error, sentence in _LOOKUP_ERRORS.items() if error in answer.detail)
+            findings.append(
+                report(
+                    "POD-RESOLVE", cause, "Check the cluster's DNS and its upstream name servers:", command=_DNS_LOGS
+                )
+            )
+        elif fault.failure.outcome in ("certificate", "not-tls"):
+            cause = f"The TLS handshake between {state.node} and one of {answer.partner}'s peers is failing."
+            findings.append(
+                report("CERT-UNKNOWN", cause, "Compare the certificate at that address with the channel's TLS CA.")
+            )
+        elif (
+            "program" in fault.suspects
+            and answer.organization in health.blocked
+            and not (health.stopped or health.is_split)
+        ):
+            clause = describe_failed_relays(health, [(answer.organization, answer.partner)])
+            command = bevel_tui_command(network.name, "check")
+            findings.append(
+                _report_at(
+                    state, "LEDGER-REQUESTS", state.node.release, clause, _LINK_OR_PEER, command, [answer.detail]
+                )
+            )
+    yield from {finding.code: finding for finding in findings}.values()
 
-    The cause depends on the stage at which requests failed. Only a failed connection suggests a firewall.
-    """
+
+def _report_partition(network: NetworkFacts, health: Health) -> Finding:
+    """Report a network partition. Only a failed connection suggests a firewall."""
     clusters = {state.node.organization: state.cluster for state in health.nodes}
     directions = health.cuts or {(clusters[source], clusters.get(target)) for source, target in health.unreached}
     involved = set(chain(*directions))
     sources = Counter(source for source, _ in directions)
     nodes = [state for state in health.nodes if state.cluster in involved]
-    failures = {find_stage(answer.detail): (state, answer) for state, answer in _list_unanswered_requests(nodes)}
-    for stage, (state, answer) in failures.items():
-        if stage in _STAGE_PROBLEMS:
-            code, template, remedy, command = _STAGE_PROBLEMS[stage]
-            cause = template.format(node=state.node, partner=answer.partner)
-            cause += "".join(
-                sentence for error, sentence in _LOOKUP_ERRORS.items() if stage == "name" and error in answer.detail
-            )
-            yield _locate_pod(state).report(
-                code, cause, remedy, command=command, evidence=[answer.detail], facts=_NAMES_NODE
-            )
     reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
     place = max(reporting, key=lambda state: sources[state.cluster])
-    remedy = _advise_on_partition(nodes, failed_stages=failures.keys())
+    remedy = _advise_on_partition(nodes, list_unexplained_relays(health))
     clause = _describe_partition(health)
     command = bevel_tui_command(network.name, "check")
     evidence = [*_list_node_evidence(nodes), *_list_retransmissions(health)]
-    yield _report_at(place, PARTITION, network.name, clause, remedy, command, evidence)
+    return _report_at(place, PARTITION, network.name, clause, remedy, command, evidence)
 
 
 def _list_unanswered_requests(states: Sequence[NodeState]) -> list[tuple[NodeState, ProcessQueryResult]]:
@@ -350,14 +370,17 @@ def _describe_partition(health: Health) -> str:
     return f"{describe_split(health)}, so {join_names(health.blocked or ['some clients'], most=3)} cannot send transactions"
 
 
-def _advise_on_partition(nodes: Sequence[NodeState], *, failed_stages: Collection[str]) -> str:
+def _advise_on_partition(nodes: Sequence[NodeState], faults: Sequence[ConnectionFault]) -> str:
+    if faults and all(fault.is_intermittent for fault in faults):
+        return f"A probe pod can connect, so the fault is intermittent or affects only the peers' pods. Check their NetworkPolicies. {_SUGGEST_CHECK}"
+    outcomes = {fault.failure.outcome for fault in faults}
     ports = ", ".join(map(str, sorted({endpoint.port for state in nodes for endpoint in state.endpoints} - {80})))
     remedy = (
         f"Pods in each cluster must be able to reach the other cluster's gateway{f' (TCP {ports})' if ports else ''}."
     )
-    if "connection" in failed_stages or not failed_stages:
+    if outcomes & UNCONNECTED or not outcomes:
         remedy = f"Check the firewalls, security groups and routes between these clusters. {remedy}"
-    elif "answer" in failed_stages:
+    elif outcomes & LOST:
         remedy += (
             " If connections open but requests hang, compare the MTU of the pod network with that of tunnels and VPNs."
         )
@@ -442,6 +465,13 @@ def _advise_on_outage(network: NetworkFacts, health: Health, place: NodeState) -
         )
     if health.unknown_voters:
         return _START_UNKNOWN_MEMBERS, None
+    if any(fault.failure.source == "peers" and fault.is_intermittent for fault in health.faults):
+        return (
+            "New connections between the clusters work, so read the nodes' logs, and restart one that has lost its peers.",
+            None,
+        )
+    if any("program" in fault.suspects for fault in list_unexplained_relays(health)):
+        return _LINK_OR_PEER, bevel_tui_command(network.name, "check")
     if health.has_connected_quorum:
         return _CONNECTED_STALL, kubectl(place.node.namespace, f"logs {place.pod} --all-containers --tail=50")
     return f"Check whether the nodes can reach each other. {_SUGGEST_CHECK}", bevel_tui_command(network.name, "check")

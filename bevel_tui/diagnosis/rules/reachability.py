@@ -134,7 +134,9 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
 
 def _report_failures(snapshot: Snapshot, code: str, subject: ClusterItem, results: list[CheckResult]) -> Finding:
     """Report the cause that the trace names or, without one, what the error itself shows."""
-    first = infer_trace(snapshot, results[0])
+    faults = (fault for network in snapshot.networks for fault in evaluate_health(snapshot, network).faults)
+    suspects = next((fault.suspects for fault in faults if fault.failure.check == results[0]), ())
+    first = infer_trace(snapshot, results[0], suspects)
     finding = _report_results(snapshot, code, subject, [first, *results[1:]]).model_copy(update={"trace": first.trace})
     if first.trace is None or not first.trace.cause:
         return _refine_remedy(snapshot, finding, first)

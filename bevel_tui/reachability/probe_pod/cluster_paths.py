@@ -22,7 +22,15 @@ from bevel_tui.reachability.protocols.address_families import name_family
 from bevel_tui.records.checks import FORWARDED_FACT, HOST_FACT, SOURCE_RANGES_FACT, CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.records.trace import OUTCOME_WORDS, UNCONNECTED, HopAttempt, HopOutcome, PathFacts, PathTrace
+from bevel_tui.records.trace import (
+    LOOKUP_FAILURES,
+    OUTCOME_WORDS,
+    UNCONNECTED,
+    HopAttempt,
+    HopOutcome,
+    PathFacts,
+    PathTrace,
+)
 
 PATH = "cluster-path"
 POD = "cluster-pod"
@@ -114,12 +122,17 @@ def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostPr
         if not endpoint.exposed or not addresses:
             continue
         host_tries = tries.setdefault(host, [])
+        is_shut_out = all(f"{address}:{port}" in here.dead for address in addresses)
         if (addresses, port) not in opened:
             opened.add((addresses, port))
             host_tries.append(("tcp", port))
-            if endpoint.protocol in _ROUTE_TESTS and not endpoint.node_port and (host, port) in here.working:
+            if (
+                endpoint.protocol in _ROUTE_TESTS
+                and not endpoint.node_port
+                and (is_shut_out or (host, port) in here.working)
+            ):
                 host_tries.append((_ROUTE_TESTS[endpoint.protocol], port))
-        if endpoint.over_tls and (host, port) in here.certificates and ("tls", port) not in host_tries:
+        if endpoint.over_tls and (is_shut_out or (host, port) in here.certificates) and ("tls", port) not in host_tries:
             host_tries.append(("tls", port))
     return tuple(HostProbe(host, tuple(tries_of_host)) for host, tries_of_host in tries.items())
 
@@ -181,7 +194,8 @@ def _list_wrong_certificates(host: str, probe_log: ProbeLog, here: LocalResults)
     failures = []
     for (name, port, address), served in probe_log.tls.items():
         expected = here.certificates.get((name, port))
-        if name != host or (port, address) in closed or expected in (None, served):
+        is_expected = served == expected if expected else served not in (None, TIMED_OUT)
+        if name != host or (port, address) in closed or is_expected:
             continue
         if served == TIMED_OUT:
             outcome: HopOutcome = "silent"
@@ -256,7 +270,7 @@ def evaluate(
 def should_retry(report: PodReport, asked: Mapping[str, Sequence[HostProbe]], here: Mapping[str, LocalResults]) -> bool:
     """Return whether a retry could help, which is the case if the pod saw a failure that this machine did not."""
     return any(
-        failure.key.removeprefix("tcp ") not in here.get(to, LocalResults()).dead
+        failure.address not in here.get(to, LocalResults()).dead
         for to, (wrong, _) in _find_failures_by_target(report, asked, here).items()
         for failure in wrong
     )
@@ -339,7 +353,7 @@ def _locate_failure(
     cluster: str, to: str, wrong: Sequence[PodFailure], sharing: Sequence[str], here: LocalResults
 ) -> Pattern:
     """Classify where a failure occurs. `sharing` lists the clusters whose pods see the same failure."""
-    dead_here = any(failure.key.removeprefix("tcp ") in here.dead for failure in wrong)
+    dead_here = any(failure.address in here.dead for failure in wrong)
     if dead_here:
         return "everywhere"
     if cluster == to and set(sharing) == {to} and any(t.key.startswith("tcp ") for t in wrong):
@@ -411,7 +425,7 @@ def _add_trace(result: CheckResult, report: PodReport, wrong: Sequence[PodFailur
 
 
 def _is_lookup(failure: PodFailure) -> bool:
-    return failure.outcome in ("no-record", "wrong-record", "no-resolver", "no-upstream")
+    return failure.outcome in LOOKUP_FAILURES
 
 
 def _rank_failure(failure: PodFailure) -> tuple[bool, bool, bool]:

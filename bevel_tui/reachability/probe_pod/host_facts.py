@@ -42,14 +42,13 @@ def describe_hosts(
 
 def _compare_certificates(host: str, log: ProbeLog, certificates: Mapping[tuple[str, int], str]) -> Iterator[str]:
     for (name, port, _), served in log.tls.items():
-        if name == host and (host, port) in certificates:
-            yield _compare_certificate(served, certificates[host, port])
+        if name == host:
+            yield _compare_certificate(served, certificates.get((host, port)))
 
 
-def _compare_certificate(served: str | None, expected: str) -> str:
-    if served == expected:
-        return "ok"
-    return {TIMED_OUT: "timeout", None: "closed"}.get(served, "other")
+def _compare_certificate(served: str | None, expected: str | None) -> str:
+    """If this machine got no certificate to compare with, any completed handshake passes."""
+    return {TIMED_OUT: "timeout", None: "closed"}.get(served, "ok" if expected in (None, served) else "other")
 
 
 def _summarize(words: Iterable[str]) -> str:

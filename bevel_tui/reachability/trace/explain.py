@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from bevel_tui.reachability.trace.elimination import HERE, is_before_address, list_traced_suspects
 from bevel_tui.reachability.trace.hops import find_stop
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import CommandAccess, kubectl
@@ -41,8 +42,11 @@ def _explain(cause: str, advice: str, namespace: str = "", arguments: str = "") 
 
 def attach_trace(result: CheckResult, trace: PathTrace, context: str | None) -> CheckResult:
     """Return a failed check with its trace, and with the remedy that follows from it."""
+    trace = replace(trace, stops_at=find_stop(trace))
+    if trace.origin == HERE and not trace.suspects:
+        trace = replace(trace, suspects=list_traced_suspects(trace))
     explanation = explain_trace(trace)
-    changes: dict[str, object] = {"trace": replace(trace, stops_at=find_stop(trace), cause=explanation.cause)}
+    changes: dict[str, object] = {"trace": replace(trace, cause=explanation.cause)}
     if trace.origin == "here":
         changes["evidence"] = (*result.evidence, *_describe_failed_attempts(trace))
     if explanation.remedy:
@@ -69,6 +73,8 @@ def explain_trace(trace: PathTrace) -> Explanation:
         return _explain(
             cause, "If this happens again, look for restarting pods, and for a bad target in the load balancer."
         )
+    if is_before_address(trace.suspects):
+        return _explain_closed_gateway(trace) or _explain_shutout(trace)
     match stop:
         case "dns":
             return Explanation()  # the DNS checks have already queried each name server
@@ -121,7 +127,6 @@ def _explain_address(trace: PathTrace) -> Explanation:
     place = "on its node port" if has_node_port else "in its pod"
     cause = f"The gateway in {trace.cluster} responds {place}, but its public address {failure}."
     remedy = _advise_on_front(trace)
-    may_be_machine = trace.outcome in LOST and not trace.facts.is_http_rejected
     if address.status == "untested" and not trace.facts.source_ranges:
         cause = f"The gateway in {trace.cluster} responds {place}, but this machine cannot reach its private address {address.name}."
         remedy = f"Check that this machine is on the cluster's network or VPN. If it is: {remedy}"
@@ -131,11 +136,28 @@ def _explain_address(trace: PathTrace) -> Explanation:
     elif any(one.outcome == "ok" for one in address.attempts):
         cause = f"The gateway in {trace.cluster} responds {place}, but only some requests to {address.name} succeed."
         remedy = f"If this happens again, look for a wrong target or a connection limit at that address. {remedy}"
-    elif may_be_machine and not has_node_port:
-        remedy += " If the forwarding is correct, check kube-proxy and the firewall on the gateway's machines."
-    elif may_be_machine and not trace.get_hop("node-port").has_passed_from("here"):
-        remedy += " The node port was only reached from inside the cluster, so also check the machines' firewalls."
+    else:
+        remedy += _name_other_suspects(trace)
     return _explain_moved_port(trace) or _explain_with_object(cause, remedy, "describe service", trace.facts.gateway)
+
+
+def _name_other_suspects(trace: PathTrace) -> str:
+    """Name the suspects besides the public address, and the one test that best tells them apart."""
+    machines = "on the gateway's machines (kube-proxy, firewall or IP forwarding)"
+    if "node-port" in trace.suspects:
+        places = f"{machines}, or in this machine's network" if "link" in trace.suspects else machines
+        return f" The fault may also be {places}. To find out, connect to {trace.get_hop('node-port').name} from the load balancer's network."
+    if "link" in trace.suspects:
+        return " The fault may also be in this machine's network. To find out, connect from another cluster, as `bevel-tui check` does."
+    return ""
+
+
+def _explain_shutout(trace: PathTrace) -> Explanation:
+    cause = f"This machine cannot reach the gateway in {trace.cluster} at {trace.get_hop('address').name}, but another cluster can."
+    remedy = "Check this machine's VPN, routes and firewall, and whether the load balancer admits its address. Clients on the same network are affected too."
+    if trace.facts.source_ranges:
+        remedy = f"The gateway admits only {_join(trace.facts.source_ranges)}, so add this machine's address to these source ranges."
+    return _explain(cause, remedy)
 
 
 def _explain_error_alone(trace: PathTrace, failure: str) -> Explanation:
@@ -326,6 +348,10 @@ def _explain_service(trace: PathTrace) -> Explanation:
 def _explain_pod(trace: PathTrace) -> Explanation:
     node = trace.get_hop("pod")
     failure = node.list_failures()[0]
+    if (failure.outcome, failure.sender) == ("certificate", "forward"):
+        cause = f"The pod of {trace.host} serves a TLS certificate that its organization's CA did not issue for it."
+        remedy = "Put the node's own certificate and key back into its TLS Secret, for example from a backup. Then restart the pod."
+        return _explain(cause, remedy, trace.facts.service.partition("/")[0], "get secrets")
     if failure.outcome not in LOST or failure.sender != "forward":
         return Explanation()
     cause = (

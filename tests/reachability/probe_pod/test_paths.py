@@ -278,3 +278,10 @@ def test_a_family_that_pods_cannot_use_is_untested_if_the_host_has_another(missi
     _, path = evaluate([report], {"west": questions([endpoint("west")], known["west"])}, known)
     assert path.status == ("failed" if blamed else "ok")
     assert [address for address in ("192.0.2.2:443", "2001:db8::2:443") if address in str(path.evidence)] == blamed
+
+
+def test_pods_test_tls_even_if_this_machine_is_shut_out() -> None:
+    known = results_by_cluster(here("west", dead=True))["west"]
+    assert questions([endpoint("west")], known) == (HostProbe(host("west"), (("tcp", 443), ("tls", 443))),)
+    assert matrix(well(), well(), dead="west")["east -> west"].facts[f"host {host('west')}"].split()[2] == "ok"
+    assert matrix(with_certificate("west", None), well(), dead="west")["east -> west"].status == "failed"

@@ -381,6 +381,9 @@ class FabricView:
         """Return a node's endpoints: gRPC, gRPC-Web (which uses the node's own certificate) and operations."""
         trust = (ObjectRef("v1", "Secret", f"{release.name}-tls", self.namespace(organization)), "cacrt")
         node = self.endpoint(organization, release, "grpc", grpc, protocol="tls", probe="fabric-grpc", trust=trust)
+        # A replaced Secret brings its own CA. The channel's TLS roots come from the administrator's MSP.
+        roots = (replace(trust[0], name="admin-msp"), "tlscacerts")
+        node = replace(node, authorities=(roots, (replace(trust[0], name=CA_CERTS), "tls.crt")))
         operations = self.operations_endpoint(organization, release)
         if not has_grpc_web(self.network):
             return node, operations

@@ -1,0 +1,161 @@
+"""Collect what a snapshot shows about a network's connections, from checks, probe pods, relayed queries and logs.
+
+Observations are derived from the stored results, so old snapshots have them too.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.paths import list_client_endpoints
+from bevel_tui.diagnosis.indexes import group_pairs
+from bevel_tui.diagnosis.logs.log_lines import find_age
+from bevel_tui.diagnosis.messages.failed_connections import FAILED_DIAL, classify_connection_error
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.reachability.trace.elimination import HERE, Observation, TransferSize, list_traced_suspects
+from bevel_tui.reachability.trace.failures import read_outcome
+from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedEndpoint, ProcessQueryResult, Snapshot
+from bevel_tui.records.trace import LOOKUP_FAILURES, UNCONNECTED, HopOutcome
+
+_CHECK_SIZES = {
+    "tcp-connect": TransferSize.CONNECTION,
+    "tls-handshake": TransferSize.HANDSHAKE,
+    "protocol": TransferSize.RESPONSE,
+}
+#: the words of a probe pod's `HOST_FACT`, for DNS, TCP and TLS
+_PROBE_OUTCOMES: tuple[dict[str, HopOutcome], ...] = (
+    {"missing": "no-record", "timeout": "no-resolver"},
+    {"ok": "ok", "refused": "refused", "timeout": "timeout", "unreachable": "unreachable", "closed": "closed"},
+    {"ok": "ok", "timeout": "silent", "closed": "closed", "other": "certificate"},
+)
+_MAX_LOG_AGE_SECONDS = 60.0
+
+
+def list_observations(
+    snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health
+) -> Iterator[Observation]:
+    """Yield the observations of one network. `health` must already contain the nodes and their broken links."""
+    for check in snapshot.checks:
+        if check.id == "cluster-path":
+            yield from _read_probe(check, network.endpoints)
+        elif check.id in _CHECK_SIZES and check.vantage == HERE:
+            yield from _read_check(check)
+    for state in health.nodes:
+        yield from (
+            _read_relay(shape, health.nodes, state, one) for one in list_conclusive_relays(snapshot, health, state)
+        )
+        yield from _read_log(snapshot, network, state)
+    for broken in health.broken_links:
+        if broken.link == "chaincode" and not broken.is_refusal:  # a stuck call also holds up the peer's other requests
+            stall = Observation("counters", broken.state.cluster, broken.state.cluster, "silent", error=broken.error)
+            yield replace(stall, organizations=(broken.state.node.organization,), narrowed_to=("program",))
+
+
+def _read_check(check: CheckResult) -> Iterator[Observation]:
+    outcome = read_outcome(check)
+    if outcome == "ok" and check.status != "ok":
+        return
+    name, port = split_target(check.target)
+    host, address = ("", name) if check.id == "tcp-connect" else (name, "")
+    observation = Observation("check", HERE, check.cluster, "ok", host, address, port or 0, _CHECK_SIZES[check.id])
+    trace = check.trace
+    if outcome == "ok" or (trace and any(one.outcome == "ok" for one in trace.get_hop("address").attempts)):
+        yield observation
+    if outcome != "ok":
+        suspects = list_traced_suspects(trace) if trace else ()
+        yield replace(observation, outcome=outcome, narrowed_to=suspects, error=check.summary, check=check)
+
+
+def _read_probe(check: CheckResult, endpoints: Sequence[PlannedEndpoint]) -> Iterator[Observation]:
+    # With split-horizon DNS, the pod's success says nothing about the public address.
+    address = "internal" if check.code == "path-other-address" else ""
+    whole = Observation("probe", check.vantage, check.cluster, "ok", address=address)
+    if check.status in ("ok", "warning"):
+        yield whole
+    if check.trace and check.trace.outcome in LOOKUP_FAILURES:
+        yield replace(whole, outcome=check.trace.outcome, host=check.trace.host, error=check.summary)
+        return
+    for host, ports in group_pairs((one.host, one.port) for one in endpoints).items():
+        for stage, word in enumerate(check.facts.get(HOST_FACT + host, "").split()[:3]):
+            outcome = _PROBE_OUTCOMES[stage].get(word)
+            size = TransferSize.HANDSHAKE if stage == 2 or word == "closed" else TransferSize.CONNECTION
+            error = "" if outcome == "ok" else check.summary
+            if outcome:
+                yield from (
+                    replace(whole, outcome=outcome, host=host, port=port, size=size, error=error) for port in ports
+                )
+
+
+def list_conclusive_relays(snapshot: Snapshot, health: Health, sender: NodeState) -> Iterator[ProcessQueryResult]:
+    """Yield the results of a node's relayed queries that are evidence about a connection.
+
+    A failure is ignored if the target is down, or if either node has just started and the error can pass by itself.
+    """
+    obstructed = {broken.state.node.organization for broken in health.broken_links if broken.host}
+    for answer in sender.relayed if sender.state == "ready" else ():
+        targets = _list_targets(health.nodes, sender, answer)
+        if answer.state == "unasked" or any(target.state == "down" for target in targets):
+            continue
+        outcome = "ok" if answer.state == "answers" else classify_connection_error(answer.detail)
+        is_target_new = answer.partner not in obstructed and any(one.settled > snapshot.taken for one in targets)
+        is_sender_new = sender.settled > snapshot.taken and outcome not in {*LOOKUP_FAILURES, "not-tls"}
+        # For a new target, even a wrong certificate can pass: the gateway sends its own until it has loaded the route.
+        if outcome == "ok" or not (is_target_new or (is_sender_new and outcome != "certificate")):
+            yield answer
+
+
+def _list_targets(states: Sequence[NodeState], sender: NodeState, answer: ProcessQueryResult) -> list[NodeState]:
+    return [one for one in states if (one.node.organization, one.node.role) == (answer.partner, sender.node.role)]
+
+
+def _read_relay(
+    shape: LedgerShape, states: Sequence[NodeState], sender: NodeState, answer: ProcessQueryResult
+) -> Observation:
+    targets = _list_targets(states, sender, answer)
+    endpoints = [endpoint for target in targets for endpoint in list_client_endpoints(shape, target)]
+    endpoint = max(endpoints, key=lambda one: one.host in answer.detail, default=None)
+    outcome = "ok" if answer.state == "answers" else classify_connection_error(answer.detail)
+    return Observation(
+        "relay",
+        sender.cluster,
+        targets[0].cluster if targets else "",
+        outcome,
+        host=endpoint.host if endpoint else "",
+        port=endpoint.port if endpoint else 0,
+        size=TransferSize.CONNECTION if outcome in UNCONNECTED else TransferSize.HANDSHAKE,
+        is_new=False,
+        organizations=(answer.organization, answer.partner),
+        error=answer.detail,
+    )
+
+
+def list_recent_lines(cluster: ClusterSnapshot, namespace: str | None, pod: str) -> Iterator[tuple[str, float]]:
+    """Yield a pod's recent log lines, newest first, with their ages in seconds."""
+    for key, lines in cluster.logs.items():
+        for line in reversed(lines) if key.startswith(f"{namespace}/{pod}/") else ():
+            age = find_age(line, cluster.now)
+            if age is not None and age <= _MAX_LOG_AGE_SECONDS:
+                yield line, age
+
+
+def _read_log(snapshot: Snapshot, network: NetworkFacts, state: NodeState) -> Iterator[Observation]:
+    """Yield the failed connections to the network's public names and addresses in a node's recent log."""
+    cluster = snapshot.cluster(state.cluster)
+    for line, age in list_recent_lines(cluster, state.node.namespace, state.pod) if cluster else ():
+        match = FAILED_DIAL.search(line)
+        if match is None:
+            continue
+        name = match["host"]
+        outcome = classify_connection_error(f"dial tcp {match[0]}")
+        logged = Observation(
+            "log", state.cluster, "", outcome, port=int(match["port"]), age=max(age, 1.0), error=match[0]
+        )
+        for endpoint in network.endpoints:
+            if (endpoint.host, endpoint.port) == (name, logged.port):
+                yield replace(logged, cluster=endpoint.cluster, host=name)
+        for check in snapshot.checks:
+            if (check.id, split_target(check.target)) == ("tcp-connect", (name, logged.port)):
+                yield replace(logged, cluster=check.cluster, address=name)
