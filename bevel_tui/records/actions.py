@@ -62,7 +62,15 @@ class Action(BaseModel):
     @property
     def shell_command(self) -> ShellCommand | None:
         """The value that `command` was rendered from."""
-        return self._shell_command or parse_command(self.command)
+        value = self._shell_command
+        return value if value and value.render() == self.command else parse_command(self.command)
+
+    def __eq__(self, other: object) -> bool:
+        """Compare only the public fields, so that an action that was saved and loaded equals the original."""
+        return isinstance(other, Action) and self.__dict__ == other.__dict__
+
+    def __hash__(self) -> int:
+        return hash((self.kind, self.command))
 
     def with_command(self, command: ShellCommand | None) -> Action:
         """Return a copy with another equivalent command."""

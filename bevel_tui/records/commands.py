@@ -18,7 +18,19 @@ CommandEffect = Literal["reads", "restarts", "changes", "destroys"]
 _READING_VERBS = {
     "kubectl": {"api-resources", "auth", "config", "describe", "events", "get", "logs", "top", "version"},
     "helm": {"get", "history", "list", "status"},
-    "bevel-tui": {"bundle", "check", "dashboard", "diagnose", "doctor", "plan", "report", "status"},
+    "bevel-tui": {
+        "bundle",
+        "certificates",
+        "check",
+        "ledger",
+        "logs",
+        "dashboard",
+        "diagnose",
+        "doctor",
+        "plan",
+        "report",
+        "status",
+    },
 }
 #: kinds whose deletion is irreversible, because they contain data, keys or other objects
 _DATA_KINDS = (
@@ -121,6 +133,7 @@ class ShellCommand:
             return self.program, *self.arguments, file, "--context", shell.quoted(access.context)
         if self.subcommand not in {"", "restore"}:
             file = f"--kubeconfig {shell.quoted(access.shared_kubeconfig)}" if access.shared_kubeconfig else ""
+            file = "" if "--kubeconfig" in self.arguments else file
             return (
                 self.program,
                 self.verb,

@@ -349,7 +349,11 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
     Checks with the same code and remedy are merged.
     """
     checks = list(checks)
-    if any(check.status == "failed" and check.trace for check in checks):  # these would only repeat the trace
+    if any(check.status == "failed" and check.trace for check in checks):
+        from bevel_tui.diagnosis.health.observations import reconcile_checks  # only needed after a failure
+
+        checks = reconcile_checks(checks)
+        # these would only repeat the trace
         checks = [one for one in checks if one.trace or (one.id != "ledger-works" and one.code != "path-everywhere")]
     groups: dict[tuple[str, str, str | None], list[CheckResult]] = {}
     for check in sorted(checks, key=_rank_problem):

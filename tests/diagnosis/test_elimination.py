@@ -17,6 +17,7 @@ from bevel_tui.reachability.trace.hops import evaluate_hop
 from bevel_tui.records.checks import HOST_FACT, CheckResult
 from bevel_tui.records.snapshot import ProcessQueryResult
 from bevel_tui.records.trace import UNCONNECTED, HopAttempt, PathFacts, PathTrace
+from bevel_tui.views.host_table import list_check_problems
 from tests.diagnosis.ledger_snapshots import (
     BESU,
     CUT,
@@ -90,7 +91,8 @@ def check_from_here(broken, peer, is_seen=lambda: True):
     trace = PathTrace(
         peer.host, peer.cluster, outcome, tuple(hops), PathFacts(peer.gateway, f"{peer.service_namespace}/peer0")
     )
-    return [*results[:-1], attach_trace(failure, trace, None)]
+    skipped = results[0].model_copy(update={"id": "protocol", "target": f"{peer.host}:443", "status": "skipped"})
+    return [*results[:-1], attach_trace(failure, trace, None), skipped]
 
 
 def probe(origin, peer, outcome="ok"):
@@ -241,3 +243,22 @@ def test_a_connected_chain_works_while_this_machine_is_shut_out(code, answer):
     snapshot = replace(snapshot, checks=tuple(checks))
     assert read_health(snapshot).answer == answer
     assert len(diagnose(snapshot).roots) == (1 if answer == "yes" else 2)
+
+
+def test_check_and_diagnose_agree_on_whether_this_machine_is_shut_out():
+    answers = set()
+    for seed in range(100):
+        snapshot, _, _ = generate(seed)
+        snapshot = replace(snapshot, answers=(), ledgers=())  # the rows of `check` do not use what the nodes report
+        causes = {one.cause for one in diagnose(snapshot).findings}
+        for problem in list_check_problems(snapshot.checks):
+            if problem.trace and problem.trace.cause:
+                assert problem.trace.cause in causes, seed
+                answers.add(is_before_address(problem.trace.suspects))
+    assert answers == {True, False}
+
+
+def test_a_verified_peer_with_peers_outweighs_the_roots_in_its_own_msp():
+    snapshot = relay(take(describe(*TWO), HEALTHY), "carrier", "maker", "unable to get issuer certificate", "unasked")
+    checks = check_from_here(set(), list_peers(snapshot.networks[0])["west"])
+    assert read_health(replace(snapshot, checks=tuple(checks))).broken_links == ()

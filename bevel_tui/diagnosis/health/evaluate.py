@@ -241,7 +241,8 @@ def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
         obstacle = next((broken.reason for broken in links if broken.host and not health.is_split), "")
         return replace(health, answer="no", reason=obstacle or _describe_fault(health))
     reason = health.organizations[health.blocked[0]].reason
-    if links and all(broken.may_be_local for broken in links):
+    is_seen_by_pods = any(one.failure.source == "probe" and "address" in one.suspects for one in health.faults)
+    if links and all(broken.may_be_local for broken in links) and not is_seen_by_pods:
         return replace(health, answer="unknown", reason=f"no node is reachable from this machine: {reason}")
     return replace(health, answer="no", reason=reason)
 
@@ -353,9 +354,6 @@ def _describe_restriction(health: Health) -> str:
         is_ours = any(s.node.organization == name and s.node.managed and s.state != "absent" for s in health.nodes)
         if verdict.answer == "unknown" and is_ours:
             return f"possibly not from {name}: {verdict.reason}"
-    for one in health.faults:
-        if one.failure.source == "probe" and one.suspects == ("link",):
-            return f"pods in {one.failure.origin} cannot open new connections to {one.failure.cluster}"
     if health.shut_out_from:
         return f"this machine cannot reach {join_names(health.shut_out_from, most=3)}"
     return next((broken.reason for broken in health.broken_links), "")

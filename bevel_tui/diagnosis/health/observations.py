@@ -14,10 +14,10 @@ from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.logs.log_lines import find_age
 from bevel_tui.diagnosis.messages.failed_connections import FAILED_DIAL, classify_connection_error
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
-from bevel_tui.reachability.trace.elimination import HERE, Observation, TransferSize, list_traced_suspects
+from bevel_tui.reachability.trace.elimination import HERE, Observation, TransferSize, eliminate, list_traced_suspects
 from bevel_tui.reachability.trace.failures import read_outcome
 from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
-from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, PlannedEndpoint, ProcessQueryResult, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.trace import LOOKUP_FAILURES, UNCONNECTED, HopOutcome
 
 _CHECK_SIZES = {
@@ -38,11 +38,7 @@ def list_observations(
     snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health
 ) -> Iterator[Observation]:
     """Yield the observations of one network. `health` must already contain the nodes and their broken links."""
-    for check in snapshot.checks:
-        if check.id == "cluster-path":
-            yield from _read_probe(check, network.endpoints)
-        elif check.id in _CHECK_SIZES and check.vantage == HERE:
-            yield from _read_check(check)
+    yield from _read_checks(snapshot.checks, [(one.host, one.port) for one in network.endpoints])
     for state in health.nodes:
         yield from (
             _read_relay(shape, health.nodes, state, one) for one in list_conclusive_relays(snapshot, health, state)
@@ -52,6 +48,27 @@ def list_observations(
         if broken.link == "chaincode" and not broken.is_refusal:  # a stuck call also holds up the peer's other requests
             stall = Observation("counters", broken.state.cluster, broken.state.cluster, "silent", error=broken.error)
             yield replace(stall, organizations=(broken.state.node.organization,), narrowed_to=("program",))
+
+
+def reconcile_checks(results: Sequence[CheckResult]) -> list[CheckResult]:
+    """Return the results, without blaming a public address for this machine's failure if probe pods have cleared it."""
+    from bevel_tui.reachability.trace.explain import attach_trace  # only needed after a failure
+
+    targets = {split_target(one.target) for one in results if one.id in _CHECK_SIZES}
+    reconciled = list(results)
+    for fault in eliminate(list(_read_checks(results, [(host, port) for host, port in targets if port]))):
+        check = fault.failure.check
+        if fault.is_local and check and check.trace and not check.trace.facts.policies_before_gateway:
+            reconciled[results.index(check)] = attach_trace(check, replace(check.trace, suspects=fault.suspects), None)
+    return reconciled
+
+
+def _read_checks(checks: Sequence[CheckResult], endpoints: Sequence[tuple[str, int]]) -> Iterator[Observation]:
+    for check in checks:
+        if check.id == "cluster-path":
+            yield from _read_probe(check, endpoints)
+        elif check.id in _CHECK_SIZES and check.vantage == HERE:
+            yield from _read_check(check)
 
 
 def _read_check(check: CheckResult) -> Iterator[Observation]:
@@ -69,7 +86,7 @@ def _read_check(check: CheckResult) -> Iterator[Observation]:
         yield replace(observation, outcome=outcome, narrowed_to=suspects, error=check.summary, check=check)
 
 
-def _read_probe(check: CheckResult, endpoints: Sequence[PlannedEndpoint]) -> Iterator[Observation]:
+def _read_probe(check: CheckResult, endpoints: Sequence[tuple[str, int]]) -> Iterator[Observation]:
     # With split-horizon DNS, the pod's success says nothing about the public address.
     address = "internal" if check.code == "path-other-address" else ""
     whole = Observation("probe", check.vantage, check.cluster, "ok", address=address)
@@ -78,7 +95,7 @@ def _read_probe(check: CheckResult, endpoints: Sequence[PlannedEndpoint]) -> Ite
     if check.trace and check.trace.outcome in LOOKUP_FAILURES:
         yield replace(whole, outcome=check.trace.outcome, host=check.trace.host, error=check.summary)
         return
-    for host, ports in group_pairs((one.host, one.port) for one in endpoints).items():
+    for host, ports in group_pairs(endpoints).items():
         for stage, word in enumerate(check.facts.get(HOST_FACT + host, "").split()[:3]):
             outcome = _PROBE_OUTCOMES[stage].get(word)
             size = TransferSize.HANDSHAKE if stage == 2 or word == "closed" else TransferSize.CONNECTION

@@ -107,9 +107,17 @@ class PathEvaluator:
         if checked and checked.check and (errors or checked.link == "pod"):
             reason = f"{state.node} serves an invalid TLS certificate ({checked.check.summary.rstrip('.')})"
             return replace(checked, link="certificate", reason=reason)
-        if not errors or self._is_trusted_by_partners(state):
+        errors = [error for error in errors if "x509:" not in error]  # Go reports that about a signing identity
+        if not errors or self._is_trusted_by_partners(state) or self._is_verified(state):
             return None
         return BrokenLink("certificate", state, f"{state.node} serves an invalid TLS certificate", error=errors[0])
+
+    def _is_verified(self, state: NodeState) -> bool:
+        """Return whether a check has accepted the certificate, and the node has peers that confirm this."""
+        passed = (one for one in self._snapshot.checks if (one.id, one.status) == ("tls-handshake", "ok"))
+        return any(split_target(one.target)[0] in state.hosts for one in passed) and any(
+            one.peers for one in state.figures
+        )
 
     def _is_trusted_by_partners(self, state: NodeState) -> bool:
         """Return whether other organizations still use a node, on open connections or with other TLS roots."""

@@ -62,8 +62,8 @@ _RESTORE_KEY = (
     "The ledger does not recognize the node's key. Restore the node's Secret from a backup, and restart its pod."
 )
 _RESTORE_CERTIFICATE = (
-    "Put a current certificate from the organization's CA, and its key, back into the node's TLS Secret, for example from a "
-    "backup. Then restart the pod. To list the certificates, run:"
+    "If it has expired, run `bevel-tui renew`. Otherwise, put the certificate and key from the organization's CA back into "
+    "the node's TLS Secret, for example from a backup, and restart the pod. To list the certificates, run:"
 )
 _LINK_OR_PEER = (
     "Either the connection between the peers is losing packets, or a peer is too slow to respond. If a new connection "
@@ -338,10 +338,22 @@ def _report_failed_relays(network: NetworkFacts, health: Health) -> Iterator[Fin
             command = bevel_tui_command(network.name, "check")
             findings.append(
                 _report_at(
-                    state, "LEDGER-REQUESTS", state.node.release, clause, _LINK_OR_PEER, command, [answer.detail]
+                    state,
+                    "LEDGER-REQUESTS",
+                    state.node.release,
+                    clause,
+                    _advise_on_timeouts(health),
+                    command,
+                    [answer.detail],
                 )
             )
     yield from {finding.code: finding for finding in findings}.values()
+
+
+def _advise_on_timeouts(health: Health) -> str:
+    if any("link" in fault.suspects for fault in list_unexplained_relays(health)):
+        return _LINK_OR_PEER
+    return "New connections work, so a peer is too slow to respond. Check the peers' logs and load. To query each chaincode, run:"
 
 
 def _report_partition(network: NetworkFacts, health: Health) -> Finding:
@@ -353,7 +365,8 @@ def _report_partition(network: NetworkFacts, health: Health) -> Finding:
     nodes = [state for state in health.nodes if state.cluster in involved]
     reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
     place = max(reporting, key=lambda state: sources[state.cluster])
-    remedy = _advise_on_partition(nodes, list_unexplained_relays(health))
+    probes = (fault for fault in health.faults if fault.failure.source == "probe")
+    remedy = _advise_on_partition(nodes, [*list_unexplained_relays(health), *probes])
     clause = _describe_partition(health)
     command = bevel_tui_command(network.name, "check")
     evidence = [*_list_node_evidence(nodes), *_list_retransmissions(health)]
@@ -383,6 +396,7 @@ def _advise_on_partition(nodes: Sequence[NodeState], faults: Sequence[Connection
     elif outcomes & LOST:
         remedy += (
             " If connections open but requests hang, compare the MTU of the pod network with that of tunnels and VPNs."
+            " If a pod can connect, check whether the receiving peer is slow."
         )
     if any(state.node.role == "validator" for state in nodes):
         remedy += " If the gateways are reachable, restart a node that has lost its peers to make it reconnect."
@@ -471,7 +485,7 @@ def _advise_on_outage(network: NetworkFacts, health: Health, place: NodeState) -
             None,
         )
     if any("program" in fault.suspects for fault in list_unexplained_relays(health)):
-        return _LINK_OR_PEER, bevel_tui_command(network.name, "check")
+        return _advise_on_timeouts(health), bevel_tui_command(network.name, "check")
     if health.has_connected_quorum:
         return _CONNECTED_STALL, kubectl(place.node.namespace, f"logs {place.pod} --all-containers --tail=50")
     return f"Check whether the nodes can reach each other. {_SUGGEST_CHECK}", bevel_tui_command(network.name, "check")

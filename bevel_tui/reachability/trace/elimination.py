@@ -81,10 +81,13 @@ _Candidate = tuple[Suspect, frozenset[str]]
 def eliminate(observations: Sequence[Observation]) -> list[ConnectionFault]:
     """Return a fault for each current failure. The order of the observations does not affect its suspects."""
     successes = [one for one in observations if one.outcome == "ok"]
+    visited = _list_visited_clusters(observations)
     possible: dict[Observation, list[_Candidate]] = {}
     explained: dict[_Candidate, set[tuple[str, str, str]]] = {}
     for failure in (one for one in observations if one.outcome != "ok"):
-        possible[failure] = [one for one in _list_candidates(failure) if _is_possible(one, failure, successes)]
+        # This machine would explain all its failures at once, even if every load balancer were down.
+        candidates = [one for one in _list_candidates(failure) if one[0] != "client" or failure.cluster in visited]
+        possible[failure] = [one for one in candidates if _is_possible(one, failure, successes)]
         for candidate in possible[failure]:
             # A gateway's many hostnames and ports fail together, so they count as one failure.
             explained.setdefault(candidate, set()).add((failure.source, failure.origin, failure.cluster))
@@ -95,6 +98,13 @@ def eliminate(observations: Sequence[Observation]) -> list[ConnectionFault]:
         if suspects or not failure.age:  # an earlier failure of something that now works is over
             faults.append(ConnectionFault(failure, tuple(suspects)))
     return faults
+
+
+def _list_visited_clusters(observations: Sequence[Observation]) -> set[str]:
+    """Return the clusters that another cluster is connected to, without also failing to open connections."""
+    visits = [one for one in observations if one.origin not in (HERE, one.cluster) and not one.age]
+    failing = {(one.origin, one.cluster) for one in visits if one.outcome in UNCONNECTED}
+    return {one.cluster for one in visits if one.outcome == "ok" and (one.origin, one.cluster) not in failing}
 
 
 def is_before_address(suspects: Sequence[Suspect]) -> bool:
@@ -129,10 +139,6 @@ def _identify(suspect: Suspect, failure: Observation) -> frozenset[str]:
 
 
 def _is_possible(candidate: _Candidate, failure: Observation, successes: Sequence[Observation]) -> bool:
-    # This machine would explain all its failures at once, even if every load balancer were down.
-    visitors = {one.origin for one in successes if one.cluster == failure.cluster} - {HERE, failure.cluster}
-    if candidate[0] == "client" and not visitors:
-        return False
     return not any(_is_cleared(candidate, failure, success) for success in successes if success.age <= failure.age)
 
 

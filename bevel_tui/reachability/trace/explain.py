@@ -153,8 +153,9 @@ def _name_other_suspects(trace: PathTrace) -> str:
 
 
 def _explain_shutout(trace: PathTrace) -> Explanation:
-    cause = f"This machine cannot reach the gateway in {trace.cluster} at {trace.get_hop('address').name}, but another cluster can."
+    cause = f"This machine cannot reach the gateway in {trace.cluster} at {trace.get_hop('address').name}, but connections from another cluster work."
     remedy = "Check this machine's VPN, routes and firewall, and whether the load balancer admits its address. Clients on the same network are affected too."
+    remedy += " Open connections can outlast a fault, so check the load balancer instead if pods also fail in `bevel-tui check`."
     if trace.facts.source_ranges:
         remedy = f"The gateway admits only {_join(trace.facts.source_ranges)}, so add this machine's address to these source ranges."
     return _explain(cause, remedy)
