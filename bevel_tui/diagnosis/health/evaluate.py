@@ -241,7 +241,9 @@ def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
         obstacle = next((broken.reason for broken in links if broken.host and not health.is_split), "")
         return replace(health, answer="no", reason=obstacle or _describe_fault(health))
     reason = health.organizations[health.blocked[0]].reason
-    is_seen_by_pods = any(one.failure.source == "probe" and "address" in one.suspects for one in health.faults)
+    probes = [one.failure for one in health.faults if one.failure.source == "probe" and "address" in one.suspects]
+    closed_clusters = {one.cluster for one in probes if one.origin != one.cluster}
+    is_seen_by_pods = all(broken.state.cluster in closed_clusters for broken in links)
     if links and all(broken.may_be_local for broken in links) and not is_seen_by_pods:
         return replace(health, answer="unknown", reason=f"no node is reachable from this machine: {reason}")
     return replace(health, answer="no", reason=reason)
