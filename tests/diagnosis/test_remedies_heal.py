@@ -57,6 +57,7 @@ NOT_TYPED = {
     "LEDGER-ROUNDS",
     "LEDGER-ISOLATED",  # its command is that of POD-HUNG
     "LEDGER-CHANNEL",  # its command is a plain deployment
+    "JOB-RESULT-GONE",  # tests/remedies/test_lost_objects.py follows its remedy
 }
 #: two networks share the work, by their defaults
 HALVES = {2024: BROKEN[: len(BROKEN) // 2], 2026: BROKEN[len(BROKEN) // 2 :]}
