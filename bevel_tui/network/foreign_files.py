@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Set
 from pathlib import Path
+from typing import Any
 
 from bevel_tui.records.errors import BevelError, Code
 
@@ -44,25 +45,28 @@ def refuse_unrelated_file(data: object, source_name: str) -> None:
         )
 
 
+def refuse_foreign_binary(content: bytes, source_name: str) -> None:
+    """Raise BevelError(PRESET_SYNTAX) if a binary file has the format of another tool."""
+    for file_format in _read_formats():
+        if "contains" in file_format and file_format["contains"].encode() in content:
+            raise _describe_format(file_format, source_name, Code.PRESET_SYNTAX) from None
+
+
 def _refuse_known_keys(keys: Set[str], source_name: str, code: Code) -> None:
+    for file_format in _read_formats():
+        if any(keys >= set(required) for required in file_format.get("keys", ())):
+            raise _describe_format(file_format, source_name, code) from None
+
+
+def _read_formats() -> list[dict[str, Any]]:
     import tomllib
 
-    formats = tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
-    for file_format in formats.values():
-        if any(keys >= set(required) for required in file_format["keys"]):
-            message = file_format["message"].format(file=source_name)
-            raise BevelError(code, message, remedy=file_format["remedy"]) from None
+    return list(tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8")).values())
+
+
+def _describe_format(file_format: dict[str, Any], source_name: str, code: Code) -> BevelError:
+    return BevelError(code, file_format["message"].format(file=source_name), remedy=file_format["remedy"])
 
 
 def _is_own_format(data: dict[str, object]) -> bool:
     return not _OWN_KEYS.isdisjoint(data) or str(data.get("apiVersion")).startswith("bevel-tui")
-
-
-def refuse_fabric_block(content: bytes, source_name: str) -> None:
-    """Raise BevelError(PRESET_SYNTAX) if a binary file contains the configuration of a Fabric channel."""
-    if b"BlockDataHashingStructure" in content:
-        raise BevelError(
-            Code.PRESET_SYNTAX,
-            f"{source_name} is the genesis or configuration block of a Fabric channel, which bevel-tui creates from a preset.",
-            remedy="List your channels in a copy of this preset: bevel-tui presets show fabric-test-network > preset.yaml",
-        )

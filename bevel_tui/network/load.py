@@ -218,7 +218,7 @@ def _decode_text(data: bytes, source: str) -> str:
         return text_files.decode(data)
     except text_files.NotTextError as exc:
         source_name = printable(source, 200)
-        foreign_files.refuse_fabric_block(data, source_name)
+        foreign_files.refuse_foreign_binary(data, source_name)
         raise BevelError(
             Code.PRESET_SYNTAX,
             f"{source_name} at line {exc.line}, column {exc.column}: {exc}",
