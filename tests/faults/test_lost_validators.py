@@ -17,6 +17,7 @@ from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.deployed import Deployed, with_deployed_copy
 from tests.faults.besu_scenarios import blocks, delete_namespaces
 from tests.faults.scene import Scene, ended
+from tests.sandbox.older_volumes import find_nodes, scale
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
@@ -133,7 +134,14 @@ async def test_a_single_validator_without_its_volume_is_refused(deployed: Deploy
     snapshot = await api.snapshot([scene.network], kubeconfig=scene.kubeconfig)
     (refusal,) = (result for result in snapshot.checks if result.id == "ledger-organizations")
     assert refusal.evidence[0] in reasons, "`status` and `diagnose` say the same"
-    assert ended(await scene.deploy(allow_destructive=("genesis",)))[0] == 0
+    # The member keeps the old chain until its volume is replaced, so the final checks would report a fork.
+    assert ended(await scene.deploy(allow_destructive=("genesis",), check=False))[0] == 0
+
+    (member,) = find_nodes(scene.world, "member")
+    await scale(scene.world, [member], 0)
+    await member.site.client.delete(ObjectRef("v1", "PersistentVolumeClaim", f"data-{member.name}-0", member.namespace))
+    await scene.world.clock.sleep(30)
+    assert ended(await scene.deploy())[0] == 0
 
 
 @pytest.mark.repeated
