@@ -2,38 +2,16 @@
 
 import contextlib
 import copy
-from pathlib import Path
 
 import pytest
 
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.records.objects import KubeObject, Workload
 from tests.sandbox.older_volumes import find_nodes, write_blocks
+from tests.sequences.backup_stories import back_up, play, restore, succeed
 from tests.sequences.operator import PRESET, SPARE
-from tests.sequences.workplace import Setup, make_scratch_folder, open_workplace
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
-
-
-def play(platform, clusters, story, *arguments):
-    with make_scratch_folder() as folder, open_workplace(Setup(platform, clusters, True), folder) as workplace:
-        workplace.runner.run(story(workplace.operator, *arguments))
-
-
-async def succeed(command):
-    result = await command
-    assert result.code == 0, result.output
-    return result.output
-
-
-async def back_up(operator, folder, options=""):
-    command = f"bevel-tui backup {PRESET} --to {operator.public_key} --folder {folder} --volumes copy --yes {options}"
-    return await succeed(operator.run(command))
-
-
-async def restore(operator, folder, organization, context=SPARE, options=""):
-    (file,) = Path(folder).glob(f"trade.{organization}.*Z.age")
-    return await succeed(operator.run(f"bevel-tui restore {file} --key key.txt --context {context} --yes {options}"))
 
 
 async def lose_east(operator):

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.sequences.backup_stories import back_up, play, restore, succeed
 from tests.sequences.operator import PRESET, SPARE
-from tests.sequences.test_busy_backups import back_up, play, restore, succeed
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
