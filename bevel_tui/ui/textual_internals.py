@@ -23,7 +23,7 @@ from textual.geometry import Size
 from textual.message import Message
 from textual.screen import Screen
 from textual.widget import MountError
-from textual.worker import WorkerFailed
+from textual.worker import WorkerFailed, active_worker
 
 from bevel_tui.bug_reports import BugReport, report_bug
 from bevel_tui.debug_log import redirect_debug_log
@@ -48,9 +48,12 @@ class GuardedApp(App[int]):
         return code
 
     def _handle_exception(self, error: Exception) -> None:
-        """Handle an exception, ignoring those from pending callbacks whose widgets were removed during shutdown."""
+        """Handle an exception, ignoring those from pending callbacks whose widgets are being removed."""
         cause = error.error if isinstance(error, WorkerFailed) else error
-        if not (self._exit and isinstance(cause, MountError | NoMatches)):
+        # Textual removes a screen's widgets before it cancels its workers, such as the command palette's search.
+        worker = active_worker.get(None)
+        is_closing = self._exit or (isinstance(error, WorkerFailed) and worker is not None and worker.node._pruning)
+        if not (is_closing and isinstance(cause, MountError | NoMatches)):
             super()._handle_exception(error)
 
     def _fatal_error(self) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import inspect
 import pkgutil
 from importlib import import_module
@@ -10,6 +11,8 @@ import pytest
 from textual.app import App
 from textual.drivers.linux_driver import LinuxDriver
 from textual.screen import Screen
+from textual.widgets import Label
+from textual.worker import WorkerState
 
 import bevel_tui.ui
 from bevel_tui.ui import textual_internals
@@ -44,6 +47,7 @@ def test_textual_still_has_the_overridden_methods():
         (App, "self._handle_exception("),
         (App._handle_exception, "self._fatal_error()"),
         (App.exit, "self._exit = True"),
+        (App, "._pruning = True"),
         (App, "._screen_resized("),
         (Screen.__init__, "self._compositor = "),
         (LinuxDriver, "self.run_input_thread()"),
@@ -53,3 +57,25 @@ def test_textual_still_has_the_overridden_methods():
 )
 def test_textual_still_uses_the_private_names(owner, use):
     assert use in inspect.getsource(owner)
+
+
+async def test_a_worker_of_a_closing_screen_does_not_crash_the_app():
+    is_closing, has_searched = asyncio.Event(), asyncio.Event()
+
+    class SlowLabel(Label):
+        async def on_unmount(self):
+            is_closing.set()
+            await has_searched.wait()
+
+    async def search():
+        await is_closing.wait()
+        has_searched.set()
+        screen.query_one("#removed")
+
+    app, screen = textual_internals.GuardedApp(), Screen()
+    async with app.run_test():
+        await app.push_screen(screen)
+        await screen.mount(SlowLabel())
+        worker = screen.run_worker(search())
+        await app.pop_screen()
+        assert (worker.state, app.return_code) == (WorkerState.ERROR, None)
