@@ -47,6 +47,7 @@ NOT_HERE = {
     r"bevel-tui demo$": ".ci/run takes it from the README, and tests/ui/test_demo.py walks its screens",
     r"(BEVEL_TUI_RECORD=1 )?\.venv/bin/pytest": "the tests themselves",
     r"\.venv/bin/python (benchmarks|tests/plan/regenerate)": "for contributors; writes to the clone",
+    r"python -m tests\.diagnosis\.record ": "needs the fault that the reader has added, and writes to the clone",
     r"git (diff|pull)": "needs a Git clone",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (

@@ -18,6 +18,8 @@ from bevel_tui.cli.output.choose_renderer import choose, results
 from bevel_tui.records.events import EVENTS, AnyEvent
 from bevel_tui.records.problem import Problem
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
+from bevel_tui.sandbox.workloads.watch_cache import build_object
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.views.deployment.run_problems import list_run_problems
@@ -176,3 +178,8 @@ def require_proper_ending(run: RecordedRun, exit_code: int) -> None:
     for name, text in {**summaries, **reports, "screen": asyncio.run(draw_screen(events))}.items():
         for expected in (problem.cause, hops):
             assert _keep_letters(expected) in _keep_letters(text), f"{name} does not show {expected!r}:\n{text}"
+
+
+async def set_pod_faults(user, cluster, **data):
+    client = user.sandbox.runtime.world.sites[cluster].client
+    await client.apply(build_object("ConfigMap", INSIDE_NAMESPACE, INSIDE, data=data))

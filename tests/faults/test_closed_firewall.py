@@ -18,10 +18,8 @@ from bevel_tui.platforms.common.versions.version_facts import list_version_notes
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.inject import activate_fault
-from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
-from bevel_tui.sandbox.workloads.watch_cache import build_object
 from bevel_tui.views.report import page
-from tests.faults.first_runs import find_first_problem, require_proper_ending, start_clusters
+from tests.faults.first_runs import find_first_problem, require_proper_ending, set_pod_faults, start_clusters
 from tests.marks import repeated
 from tests.offline.attempts import guard_environment
 from tests.virtual import play
@@ -31,11 +29,6 @@ pytestmark = pytest.mark.sandbox
 ROOT = Path(__file__).parents[2]
 #: version 0.8.0, which does not know the annotation for failed checks
 RELEASED_COMMIT = "f81754de43cb83168e35e1c710b1770546e8102e"
-
-
-async def set_pod_faults(user, cluster, **data):
-    client = user.sandbox.runtime.world.sites[cluster].client
-    await client.apply(build_object("ConfigMap", INSIDE_NAMESPACE, INSIDE, data=data))
 
 
 async def read_inventory(user):

@@ -4,8 +4,7 @@ import asyncio
 
 import pytest
 
-from tests.faults.first_runs import start_clusters
-from tests.faults.test_closed_firewall import set_pod_faults
+from tests.faults.first_runs import set_pod_faults, start_clusters
 from tests.sequences.shell import Shell
 from tests.virtual import play
 

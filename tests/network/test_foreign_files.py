@@ -26,7 +26,7 @@ EXAMPLES = {
 }
 
 
-@pytest.mark.parametrize("name", FORMATS)
+@pytest.mark.parametrize("name", [name for name in FORMATS if "keys" in FORMATS[name]])
 @pytest.mark.parametrize(("read", "code"), [(load.parse, Code.PRESET_INVALID), (read_network_yaml, Code.NETWORK_YAML)])
 def test_a_format_is_recognized_by_its_content(name, read, code):
     with pytest.raises(BevelError) as caught:

@@ -7,6 +7,7 @@ from bevel_tui import api
 from bevel_tui.api.evidence import examine_clusters
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.survey.doctor import check_kubeconfigs
+from bevel_tui.diagnosis.finding import finish_finding
 from bevel_tui.diagnosis.preflight.access import RENEW_CERTIFICATE, TRUST_SERVER
 from bevel_tui.diagnosis.preflight.load_balancer import OMIT_GATEWAY
 from bevel_tui.diagnosis.rules.api_access import report_missing_access
@@ -87,7 +88,7 @@ async def test_an_expired_client_certificate_has_one_remedy(tmp_path):
             await list_refusals(network, sandbox)
         (failed,) = [answer for answer in check_kubeconfigs(str(sandbox.kubeconfig), {}) if answer.status == "failed"]
         snapshot = await api.snapshot([network], kubeconfig=str(sandbox.kubeconfig))
-    (finding,) = report_missing_access(snapshot.clusters[0])
+    (finding,) = map(finish_finding, report_missing_access(snapshot.clusters[0]))
     assert {row.remedy, refused.value.remedy, failed.remedy, finding.remedy} == {RENEW_CERTIFICATE}
 
 

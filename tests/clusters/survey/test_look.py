@@ -112,6 +112,7 @@ async def test_a_row_fills_in_by_itself(tmp_path: Path) -> None:
     assert clusters["east"].closed
 
 
+@pytest.mark.usefixtures("expects_bug")
 async def test_each_waits_for_itself_only(tmp_path: Path) -> None:
     names = ("dead", "denied", "hangs", "odd", "broken", "good")
     config = kubeconfig(tmp_path, *names)

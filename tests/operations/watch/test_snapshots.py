@@ -107,6 +107,7 @@ async def test_a_cluster_that_swallows_connections_is_called_unreachable(
     assert finding.code == "API-DOWN" and "no response" in finding.evidence[0]
 
 
+@pytest.mark.usefixtures("expects_bug")
 async def test_an_unexpected_error_of_a_cluster_is_a_finding(tmp_path: Path) -> None:
     async def fails(context: str, kubeconfig: str | None) -> KubeClient:
         raise LookupError("a bug")
