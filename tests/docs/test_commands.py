@@ -48,6 +48,8 @@ NOT_HERE = {
     r"(BEVEL_TUI_RECORD=1 )?\.venv/bin/pytest": "the tests themselves",
     r"\.venv/bin/python (benchmarks|tests/plan/regenerate)": "for contributors; writes to the clone",
     r"python -m tests\.diagnosis\.record ": "needs the fault that the reader has added, and writes to the clone",
+    r"python -m bevel_tui\.diagnosis\.catalogue >": "for contributors; writes to the clone",
+    r"kubectl .* delete statefulset besu-node": "a joined chain's downgrade: tests/sequences/test_besu_partners.py",
     r"git (diff|pull)": "needs a Git clone",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (
