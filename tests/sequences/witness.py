@@ -234,8 +234,11 @@ class Witness:
 
     def _judge_volume_backup(self, consent: Consent, output: str) -> Iterator[Finding]:
         files = [Path(name) for name in re.findall(r"(?m)^(\S+\.tar\.gz\.age): ", output)]
+        releases = re.findall(r"--release (\S+)", consent.command)
         for place in self._objects:
             if place.kind != "PersistentVolumeClaim" or not self._is_in_network(place, consent):
+                continue
+            if releases and not any(f"-{release}-" in place.name for release in releases):
                 continue
             pattern = f"*.{place.namespace.partition('-')[0]}.*.{place.name}.tar.gz.age"
             is_saved = any(file.match(pattern) and file.exists() for file in files)
