@@ -1,0 +1,21 @@
+"""What to settle before relying on a network: its backup, who can connect, and the loss of a cluster."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import BaseModel, ConfigDict
+
+OpenAction = Literal["back-up", "back-up-volumes", "restrict", "spread"]
+
+
+class OpenItem(BaseModel):
+    """Something to settle before relying on a network. `summary` is a short form of `text`, unless `state` is ``ok``."""
+
+    model_config = ConfigDict(frozen=True, extra="forbid", defer_build=True)
+
+    topic: Literal["backup", "access", "cluster-loss"]
+    state: Literal["ok", "warning", "unknown"]
+    text: str
+    summary: str = ""
+    action: OpenAction | None = None
