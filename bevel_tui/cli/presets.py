@@ -35,7 +35,7 @@ def _print_groups() -> None:
     groups = shipped.read_groups()
     _print_group("Recommended", groups.recommended)
     _print_group("For special purposes", groups.specialized)
-    _print_group("Older setups", groups.superseded)
+    click.echo(click.style(f"{'Older setups':<25}", bold=True) + ", ".join(groups.superseded))
     click.secho("Other ledgers", bold=True)
     _print_wrapped("  ", ", ".join(shipped.list_other_ledgers()))
     click.echo("Try one:   bevel-tui deploy --preset besu-haproxy --sandbox")
@@ -45,7 +45,7 @@ def _print_groups() -> None:
 def _print_group(title: str, summaries: Mapping[str, str]) -> None:
     click.secho(title, bold=True)
     for name, summary in summaries.items():
-        _print_wrapped(f"  {name:<20}  ", summary)
+        _print_wrapped(f"  {name:<21}  ", summary)
 
 
 def _print_wrapped(lead: str, text: str) -> None:

@@ -113,7 +113,9 @@ def test_founding_network_has_the_plan_of_a_new_one(preset: str) -> None:
     assert stored == recorded_state
     assert build(wanted, stored).id == build(wanted).id
     # only the run that creates a Besu genesis gathers the validators of the other organizations for it
-    assert (build(wanted, recorded_state).id != build(wanted).id) == (preset == "besu-consortium")
+    assert (build(wanted, recorded_state).id != build(wanted).id) == (
+        preset in ("besu-consortium", "besu-three-clusters")
+    )
     assert list_effects(recorded_state, wanted) == ()
 
 

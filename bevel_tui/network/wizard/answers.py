@@ -25,6 +25,7 @@ from bevel_tui.network.save import to_tree
 from bevel_tui.network.wizard import proposals
 from bevel_tui.network.wizard.fields import Field, field
 from bevel_tui.network.wizard.proposals import proposal, role_field
+from bevel_tui.network.wizard.voter_layout import MIN_CLUSTERS
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.pods import merge_trees
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error
@@ -93,6 +94,8 @@ class Draft:
         #: False if the answers came from a preset, whose network may be running and then keeps its values for omitted
         #: settings
         self.is_new = True
+        #: the platform whose voters stay where a preset or an earlier version's draft has them, instead of being spread
+        self.kept_layout: str | None = None
         #: whether the answers came from a preset with an `exposure` section, which is kept even without a gateway
         self._has_exposure = False
         #: cluster index -> its organizations, tracked while another cluster has the same name
@@ -104,6 +107,7 @@ class Draft:
         draft = cls()
         tree = to_tree(network)
         draft.is_new = False
+        draft.kept_layout = network.platform.type
         draft._platform = network.platform.type
         draft._settings[network.platform.type] = {k: v for k, v in tree.pop("platform").items() if k != "type"}
         for name in ("apiVersion", "kind"):
@@ -139,6 +143,7 @@ class Draft:
             "settings": self._settings,
             "switches": [[*key, answer] for key, answer in self._switches.items()],
             "is_new": self.is_new,
+            "kept_layout": self.kept_layout,
             "has_exposure": self._has_exposure,
         }
 
@@ -151,6 +156,9 @@ class Draft:
         self._switches = {tuple(key): answer for *key, answer in exported["switches"]}
         self.is_new = exported["is_new"]
         self._has_exposure = exported["has_exposure"]
+        # Drafts of version 0.8.0 and earlier have no such key, and do not store the nodes that were proposed.
+        has_layout = not self.is_new or len(self.clusters) >= MIN_CLUSTERS
+        self.kept_layout = exported.get("kept_layout", self.platform if has_layout else None)
 
     # ------------------------------------------------------------ asking and answering
 

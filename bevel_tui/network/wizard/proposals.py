@@ -12,6 +12,7 @@ from string import ascii_lowercase
 from typing import Any, Protocol
 
 from bevel_tui.network.free_names import free_name, simplify_name
+from bevel_tui.network.wizard.voter_layout import spread_voters
 from bevel_tui.platforms import registry
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.network import BEVEL_DEFAULTS, Network
@@ -46,6 +47,7 @@ class Answers(Protocol):
     """The part of `answers.Draft` that proposals depend on."""
 
     is_new: bool
+    kept_layout: str | None
 
     @property
     def platform(self) -> str: ...
@@ -134,18 +136,35 @@ def _propose_p2p_ports(draft: Answers) -> str | None:
     return f"{first}-{first + 40}"
 
 
-def roles(platform: str, index: int, count: int) -> dict[str, object]:
-    """Propose the nodes for the organization at `index`, out of `count` organizations.
-
-    Together, the proposals form the smallest network that survives the loss of one node.
-    """
-    return dict(registry.platform(platform).proposed_nodes(index, count))
-
-
 def propose_nodes(draft: Answers, index: int) -> dict[str, object]:
-    """Return the `roles` of a draft's organization. A network that joins a chain has no validators."""
-    nodes = roles(draft.platform, index, len(draft.organizations))
-    return {**nodes, "validators": 0} if list_unused_settings(draft) else nodes
+    """Propose the nodes of the organization at `index`. A network that joins a chain has no validators.
+
+    Together, the proposals form the smallest network that survives the loss of a cluster if `propose_voters` finds one,
+    and otherwise the smallest that survives the loss of a voter.
+    """
+    nodes = dict(registry.platform(draft.platform).proposed_nodes(index, len(draft.organizations)))
+    if list_unused_settings(draft):
+        return {**nodes, "validators": 0}
+    voters = propose_voters(draft)
+    return {**nodes, **voters[index]} if index < len(voters) else nodes
+
+
+def propose_voters(draft: Answers) -> list[dict[str, int]]:
+    """Return each organization's voters if they are spread over the clusters, and otherwise an empty list."""
+    if draft.kept_layout == draft.platform or not draft.clusters:
+        return []
+    names = _name_clusters(draft)
+    homes = [str(entry.get("cluster") or names[i % len(names)]) for i, entry in enumerate(draft.organizations)]
+    return spread_voters(draft.platform, homes)
+
+
+def _name_clusters(draft: Answers) -> list[str]:
+    """Return the chosen or proposed name of each cluster."""
+    names: list[str] = []
+    for entry in draft.clusters:
+        name = entry.get("name")
+        names.append(cluster_name(str(entry.get("context", "")), names) if name is None else str(name))
+    return names
 
 
 def list_unused_settings(draft: Answers) -> tuple[str, ...]:
@@ -248,8 +267,7 @@ def _propose_for_cluster(draft: Answers, index: int, key: str) -> object:
     entry = draft.clusters[index]
     row = draft.facts(index)
     if key == "name":
-        earlier_names = [draft.get(("clusters", i, "name")) for i in range(index)]
-        return cluster_name(str(entry.get("context", "")), earlier_names)
+        return cluster_name(str(entry.get("context", "")), _name_clusters(draft)[:index])
     if key == "domain":
         return _propose_domain(draft, index)
     if key == "provider":

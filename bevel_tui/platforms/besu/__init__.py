@@ -5,7 +5,7 @@ from __future__ import annotations
 from bevel_tui.platforms.besu.node_addresses import derive_address, find_keys
 from bevel_tui.platforms.besu.storage_format import read_storage_format
 from bevel_tui.platforms.besu.versions import choose_new_settings
-from bevel_tui.platforms.common.platform import DerivedConfigMaps, share
+from bevel_tui.platforms.common.platform import DerivedConfigMaps, VoterCounts, share
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
 from bevel_tui.platforms.ethereum.shared_definition import (
     MODULES,
@@ -68,6 +68,7 @@ PLATFORM = describe_platform(
     namespace_suffix="bes",
     pod_defaults=_POD_DEFAULTS,
     proposed_nodes=lambda index, count: {"validators": share(4, index, count), "members": 1},
+    voter_counts=VoterCounts("validators"),
     requests={"besu-node": {"tessera": (50, 10**9), "": (50, 300 * 10**6)}},
     read_storage_format=read_storage_format,
     only_in_volumes={"besu-node": ONLY_IN_NODE_VOLUMES},

@@ -56,6 +56,14 @@ if TYPE_CHECKING:
     from bevel_tui.records.steps import Step
 
 
+@dataclass(frozen=True, slots=True)
+class VoterCounts:
+    """The field of `Platform.roles` that counts the voters, and how many of them to add at a time."""
+
+    field: str
+    step: int = 1
+
+
 def share(total: int, index: int, count: int) -> int:
     """Split `total` evenly among `count` organizations and return the share of the one at `index`.
 
@@ -138,6 +146,8 @@ class Platform(PlatformNaming):
     """(organization index, number of organizations) -> its nodes in the smallest network that tolerates losing one
     node.
     """
+    voter_counts: VoterCounts | None = None
+    """If set, the wizard spreads the voters over three or more clusters instead of following `proposed_nodes`."""
     proposed_organizations: Sequence[str] = field(default=())
     """The organization names that the wizard proposes. By default, it uses names from a supply chain example."""
     main_settings: Sequence[str] = ("version", "consensus")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform
+from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform, VoterCounts
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.fabric.images import choose_ca_image, choose_tools_image
@@ -84,7 +84,7 @@ PLATFORM = Platform(
     title="Hyperledger Fabric",
     purpose="Several ledgers (channels) in one network",
     sentence="Several ledgers (channels) in one network. Each is visible only to its members.",
-    needs="three orderers in the founding organization (one can fail), a CA and a peer per organization",
+    needs="three orderers (one can fail), a CA and a peer per organization",
     tried_on="real nodes and gateways",
     maintenance="maintained",
     settings=Fabric,
@@ -103,6 +103,8 @@ PLATFORM = Platform(
     list_notes=_list_notes,
     list_services=_list_services,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},
+    # An even number of orderers tolerates no more failures than the odd number below it.
+    voter_counts=VoterCounts("orderers", step=2),
     main_settings=("version", "state_database"),
     settings_not_asked=("channels", "chaincodes", "external_organizations", "service_names"),
     settings_without_table=("external_organizations",),

@@ -1,0 +1,64 @@
+"""Spread a new network's orderers or validators so that the ledger survives the loss of any one cluster.
+
+This module has no quorum arithmetic of its own. It tries growing numbers of voters against `find_critical_clusters`, so
+the proposal always agrees with the warnings. All functions are pure.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import cache
+from typing import cast
+
+from bevel_tui.network.fatal_losses import find_critical_clusters
+from bevel_tui.network.model import API_VERSION, Network
+from bevel_tui.platforms import registry
+
+#: With fewer clusters, one of them has at least half of the voters, however many there are.
+MIN_CLUSTERS = 3
+_MAX_PER_CLUSTER = 3
+
+
+def spread_voters(platform: str, homes: Sequence[str]) -> list[dict[str, int]]:
+    """Return the voters of each organization, such as ``{"orderers": 1}``, given the cluster of each in `homes`.
+
+    The first organization in a cluster runs all of its voters, so adding a second one changes no other. The list is
+    empty if the platform has no layout that survives the loss of one of these clusters.
+    """
+    record = registry.platform(platform)
+    voters = record.voter_counts
+    clusters = list(dict.fromkeys(homes))
+    if voters is None or len(clusters) < MIN_CLUSTERS:
+        return []
+    size = len(clusters)
+    fewest = sum(cast("int", record.proposed_nodes(index, size)[voters.field]) for index in range(size))
+    for total in range(fewest, _MAX_PER_CLUSTER * size + 1, voters.step):
+        each, extra = divmod(total, size)
+        counts = (each + 1,) * extra + (each,) * (size - extra)
+        if _is_resilient(platform, voters.field, counts):
+            unassigned = dict(zip(clusters, counts, strict=True))
+            return [{voters.field: unassigned.pop(home, 0)} for home in homes]
+    return []
+
+
+@cache
+def _is_resilient(platform: str, field: str, counts: tuple[int, ...]) -> bool:
+    """Return whether a network with `counts` voters in its clusters, and one organization in each, can lose any one."""
+    record = registry.platform(platform)
+    clusters = []
+    organizations = []
+    for index, count in enumerate(counts):
+        name = f"site{index}"
+        nodes = {**record.proposed_nodes(index, len(counts)), field: count}
+        clusters.append({"name": name, "context": name})
+        organizations.append({"name": name, "cluster": name, record.roles_field: nodes})
+    preset = {
+        "apiVersion": API_VERSION,
+        "kind": "Network",
+        "name": "candidate",
+        "platform": {"type": platform},
+        "gateway": {"type": record.gateway},
+        "clusters": tuple(clusters),
+        "organizations": tuple(organizations),
+    }
+    return not find_critical_clusters(Network.model_validate(preset))
