@@ -29,6 +29,7 @@ class CheckResult(BaseModel):
     - `vantage`: ``here``, or the cluster whose probe pod ran the check. `cluster`: the cluster whose names and
       gateway were checked.
     - `trace`: for a failed request, the result of repeating it at each hop (docs/reference/reachability.md).
+    - `checked_at`: when the check finished, in seconds since the epoch, or null if that was not recorded.
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid")
@@ -48,6 +49,7 @@ class CheckResult(BaseModel):
     phases: dict[str, float] = {}
     vantage: str = "here"
     trace: PathTrace | None = None
+    checked_at: float | None = None
 
 
 #: Prefix of the per-host keys in the `facts` of a ``cluster-path`` result. The value consists of three words: the pod's
