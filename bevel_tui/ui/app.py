@@ -377,7 +377,7 @@ class BevelApp(OrderedKeys):
             "\n\n".join((f"Quitting stops the {_join_run_titles(running)}.", consequence, *lost)),
             DialogButton("k", "Keep watching"),
             DialogButton("f", "Finish the running steps, then quit", partial(self._quit_after_steps, running)),
-            DialogButton("n", "Stop now and quit (or press Ctrl+C)", self._quit_now, danger=True),
+            DialogButton("q", "Stop now and quit (or press Ctrl+C)", self._quit_now, danger=True),
             until=partial(_wait_for_runs, running),
         )
 

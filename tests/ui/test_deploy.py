@@ -103,7 +103,7 @@ async def test_running_step_with_a_timeout_gets_more_time():
 
 @pytest.mark.parametrize(
     ("key", "stage", "rollback", "size"),
-    [("k", 1, False, (80, 24)), ("r", 1, True, (120, 40)), ("n", 2, False, (80, 24)), ("escape", 0, False, (80, 24))],
+    [("k", 1, False, (80, 24)), ("r", 1, True, (120, 40)), ("i", 2, False, (80, 24)), ("escape", 0, False, (80, 24))],
 )
 async def test_cancelling_asks_what_shall_become_of_it(key, stage, rollback, size, snapshot):
     async with Shown(STATES["running"](), size) as shown:
@@ -114,6 +114,17 @@ async def test_cancelling_asks_what_shall_become_of_it(key, stage, rollback, siz
             await legible(shown.pilot)
         await shown.press(key)
         assert (shown.session.control.cancel.stage, shown.session.control.rollback) == (stage, rollback)
+
+
+@pytest.mark.parametrize(("key", "answer", "stage"), [("q", "n", 0), ("c", "n", 0), ("q", "q", 2)])
+async def test_n_declines_a_question_and_q_confirms_quitting(key, answer, stage):
+    async with Shown(story("healthy_start"), (80, 24)) as shown:
+        await shown.press(key)
+        dialog = shown.app.screen
+        assert isinstance(dialog, Dialog)
+        await shown.press(answer)
+        assert dialog not in shown.app.screen_stack
+        assert shown.session.control.cancel.stage == stage
 
 
 @pytest.mark.parametrize("key", ["q", "c", "x"])

@@ -70,7 +70,7 @@ def break_and_repair(screen: Terminal) -> None:
     screen.keys("a")
     screen.wait("Reinstall release carrier/validator-carrier-2?")
     screen.keys("d")
-    screen.wait("is deployed")
+    screen.wait("The network is deployed and reachable")
     screen.keys("Escape")
     screen.wait("resolved Service besu-node-validator-carrier-2")
     screen.keys("Escape", "Escape")
@@ -107,7 +107,7 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
         screen.wait("sandbox up")
         climb(screen, "report.html", "preset:besu-network.yaml")
         screen.keys("C-q")
-        screen.wait("The simulated clusters will stop")
+        screen.wait("The simulated clusters will stop when you quit")
         screen.keys("q")
         shown = screen.wait("left with 0", "is deployed", "Preset", "Next")
         assert "bevel-tui deploy --preset besu-network.yaml --sandbox" in shown

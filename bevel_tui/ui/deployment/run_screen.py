@@ -439,7 +439,7 @@ class DeployScreen(BaseScreen):
             text = "The run is already stopping."
         elif view.held:
             answers.insert(0, DialogButton("e", "End the run and mark it as failed", control.finish))
-        now = DialogButton("n", "Stop within two seconds, without waiting for steps", stop_now, danger=True)
+        now = DialogButton("i", "Interrupt the steps and stop within two seconds", stop_now, danger=True)
         show_choice_dialog(self.app, "Cancel the run?", text, *answers, now, until=self.session.ended)
 
     # ------------------------------------------------------------ copying

@@ -124,11 +124,15 @@ class Dialog(_TextDialog[DialogButton]):
             self.dismiss(None)
 
     def on_key(self, event: events.Key) -> None:
-        """Choose the button with this shortcut, and stop the key from reaching the screen below."""
-        for answer in self._answers:
+        """Choose the button with this shortcut, and stop the key from reaching the screen below.
+
+        `n` declines, even if the dialog has no button for it.
+        """
+        for answer in (*self._answers, NOT_NOW):
             if event.character and event.character.lower() == answer.key.lower():
                 event.stop()
                 self.dismiss(answer)
+                return
 
     def on_button_pressed(self, event: Button.Pressed) -> None:
         self.dismiss(self._answers[int(str(event.button.name))])
