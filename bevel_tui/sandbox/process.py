@@ -80,8 +80,10 @@ async def serve(
     from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
     from bevel_tui.sandbox.assembly import SandboxRuntime
     from bevel_tui.sandbox.faults.inject import activate_fault
+    from bevel_tui.sandbox.faults.outage import serve_outage_requests
     from bevel_tui.sandbox.imitations.catalogue import apply_imitations
     from bevel_tui.sandbox.workloads.commands import run_command
+    from bevel_tui.tasks import stop_tasks
 
     shrink_tls_buffers()
     async with AsyncExitStack() as stack:
@@ -109,6 +111,8 @@ async def serve(
                 runtime.world.sites[name].volumes = server.volumes
                 server.commands = partial(run_command, runtime.world, name)
                 server.connect_pod = partial(runtime.gateways.connect_pod, name)
+                outages = asyncio.create_task(serve_outage_requests(runtime.world, servers, name))
+                stack.push_async_callback(stop_tasks, outages)
             entries = await apply_imitations(runtime.world, servers, imitations)
             for site in runtime.world.sites.values():  # the first client must not read an outdated description
                 await runtime.descriptions.write(site)

@@ -146,7 +146,7 @@ async def api_down(site: Site, server: SimulatedCluster | None, target: str) -> 
             request.transport.abort()
         raise ConnectionResetError
 
-    return _intercept_requests(server, drop_connection)
+    return intercept_requests(server, drop_connection)
 
 
 @declare_fault("cluster", "expired", "AUTH-EXPIRED", "the API server rejects the credentials")
@@ -156,7 +156,7 @@ async def expired(site: Site, server: SimulatedCluster | None, target: str) -> H
     def reject(request: web.BaseRequest) -> None:
         raise ApiRefusal(401, "Unauthorized", reason="Unauthorized")
 
-    return _intercept_requests(server, reject)
+    return intercept_requests(server, reject)
 
 
 @declare_fault("cluster", "denied", "AUTH-DENIED", "the user has no permissions in the cluster")
@@ -166,7 +166,7 @@ async def denied(site: Site, server: SimulatedCluster | None, target: str) -> He
     def reject(request: web.BaseRequest) -> None:
         raise ApiRefusal(403, f'User "admin" cannot get path "{request.path}"', reason="Forbidden")
 
-    return _intercept_requests(server, reject)
+    return intercept_requests(server, reject)
 
 
 @declare_fault("cluster", "rights", "RBAC-READ", "the user is not allowed to list Services")
@@ -179,7 +179,7 @@ async def rights(site: Site, server: SimulatedCluster | None, target: str) -> He
         if request.path.endswith("/services"):
             raise ApiRefusal(403, message, reason="Forbidden")
 
-    return _intercept_requests(server, reject)
+    return intercept_requests(server, reject)
 
 
 @declare_fault("cluster", "api-slow", "API-SLOW", "the API server is slow to respond")
@@ -190,7 +190,7 @@ async def api_slow(site: Site, server: SimulatedCluster | None, target: str) -> 
         if request.path == "/version":
             await asyncio.sleep(3.0)
 
-    return _intercept_requests(server, delay)
+    return intercept_requests(server, delay)
 
 
 @declare_fault("cluster", "clock", "API-SKEW", "the cluster's clock is ten minutes ahead")
@@ -203,10 +203,10 @@ async def clock(site: Site, server: SimulatedCluster | None, target: str) -> Hea
         date = formatdate(time.time() + 600.0, usegmt=True)
         return web.json_response({"gitVersion": "v1.34.1"}, headers={"Date": date})
 
-    return _intercept_requests(server, respond_with_skewed_date)
+    return intercept_requests(server, respond_with_skewed_date)
 
 
-def _intercept_requests(server: SimulatedCluster | None, handler: Fault) -> Heal:
+def intercept_requests(server: SimulatedCluster | None, handler: Fault) -> Heal:
     """Pass the user's requests to `handler` first. If it returns None, the server handles the request as usual."""
     if server is None:
         raise ValueError("this fault requires a simulated API server")

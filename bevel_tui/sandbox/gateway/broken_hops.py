@@ -11,6 +11,8 @@ from bevel_tui.sandbox.workloads.shared_state import Component, Site
 
 #: what HAProxy sends when the first bytes on an HTTP port are a TLS handshake or a PROXY header
 BAD_REQUEST = b"HTTP/1.1 400 Bad request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
+#: the fault of a cluster that is cut off (`faults/outage`)
+OUTAGE = "outage"
 
 
 def is_port_closed(site: Site, port: OpenPort) -> bool:
@@ -18,9 +20,11 @@ def is_port_closed(site: Site, port: OpenPort) -> bool:
     return InClusterFaults(site).has("forwarder-down" if port.entry == "address" else "node-port-blocked")
 
 
-def find_disruption(site: Site, port: OpenPort) -> Literal["close", "bad-request"] | None:
+def find_disruption(site: Site, port: OpenPort) -> Literal["close", "bad-request", "silence"] | None:
     """Return what happens to an accepted connection instead of being routed, if anything."""
     faults = InClusterFaults(site)
+    if faults.has(OUTAGE):
+        return "silence"
     if port.entry != "address":
         return None
     if faults.has("forwarder-wrong-port"):  # HTTP and TLS are swapped, and nothing listens on the other ports

@@ -140,7 +140,9 @@ class Gateways:
             if disruption == "bad-request":
                 await asyncio.get_running_loop().sock_recv(connection, 65536)
                 connection.send(BAD_REQUEST)
-            if disruption is not None:
+            if disruption == "silence":
+                await _accept(connection, SilentServer)
+            elif disruption is not None:
                 connection.close()
             elif open_port.kind == "node":
                 await self._forward_connection(
