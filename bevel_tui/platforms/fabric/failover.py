@@ -31,6 +31,18 @@ PEER_VARIABLES = {
     "CORE_PEER_KEEPALIVE_DELIVERYCLIENT_INTERVAL": "15s",
 }
 
+#: A lost cluster closes no connections, so only timeouts reveal it. Until they expire, a peer keeps sending requests
+#: there. These are only set where another cluster can take over, because they also cut off a node that is merely slow.
+#: [fabric: sampleconfig/core.yaml, internal/pkg/gateway/submit.go and endorse.go]
+CLUSTER_LOSS_VARIABLES = {
+    # The default is 30s for both, after which the peer tries another node. The clients in Fabric's samples give up
+    # after 5s and 15s.
+    "CORE_PEER_GATEWAY_BROADCASTTIMEOUT": "3s",
+    "CORE_PEER_GATEWAY_ENDORSEMENTTIMEOUT": "10s",
+    # The default is 20s. A peer gets its blocks from one orderer, and waits for the keepalive interval and then for this.
+    "CORE_PEER_KEEPALIVE_DELIVERYCLIENT_TIMEOUT": "5s",
+}
+
 #: How many seconds a node keeps serving its open connections after Kubernetes asks it to stop. A disruption budget
 #: allows the next eviction as soon as the previous node is ready, but the other nodes take longer to reconnect to it:
 #: gRPC backs off for up to 60% of the time it has been disconnected, and gossip needs a few rounds. The grace period is

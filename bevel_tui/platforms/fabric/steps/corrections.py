@@ -14,9 +14,10 @@ from bevel_tui.platforms.common.container_changes import (
     correct_containers,
     correct_root,
 )
+from bevel_tui.platforms.common.pod_roles import read_preset_env
 from bevel_tui.platforms.fabric import failover, images
 from bevel_tui.platforms.fabric.exposure.password_names import SET_PASSWORDS_CONTAINER
-from bevel_tui.platforms.fabric.names import read_state_database
+from bevel_tui.platforms.fabric.names import fabric_roles, read_state_database
 from bevel_tui.platforms.fabric.patch_names import (
     CURRENT_ORDERER_CA,
     NO_DOCKER,
@@ -53,6 +54,9 @@ PUBLIC_BOOTSTRAP = Correction(
     "fabric-public-bootstrap",
     "If an organization's peers start together, the first one's name may not resolve for 30 seconds.",
     is_offered=False,
+)
+CLUSTER_FAILOVER = Correction(
+    "fabric-cluster-failover", "When a cluster is lost, peers wait 30 seconds for each of its orderers and endorsers."
 )
 
 _CA = "fabric-ca-server"
@@ -110,7 +114,20 @@ def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
     if step.chart == _PEER:
         step = mark_correction(RENEWED_CA, step, _add_patch(step, CURRENT_ORDERER_CA))
         step = mark_correction(PUBLIC_BOOTSTRAP, step, _bootstrap_through_gateway(network, step))
+    if step.chart == _PEER and _can_fail_over_between_clusters(network):
+        step = mark_correction(CLUSTER_FAILOVER, step, _shorten_cluster_failover(network, step))
     return step
+
+
+def _can_fail_over_between_clusters(network: Network) -> bool:
+    clusters = {organization.cluster for organization in network.organizations if fabric_roles(organization).orderers}
+    return len(clusters) >= 3 and network.has_current_defaults and images.has_upstream_nodes(network)
+
+
+def _shorten_cluster_failover(network: Network, step: ReleaseStep) -> ReleaseStep:
+    overridden = read_preset_env(network, step.cluster, "peer")
+    variables = {name: value for name, value in failover.CLUSTER_LOSS_VARIABLES.items() if name not in overridden}
+    return correct_containers(step, {step.release: ContainerChange(env=variables)})
 
 
 def _bootstrap_through_gateway(network: Network, step: ReleaseStep) -> ReleaseStep:
