@@ -1,4 +1,4 @@
-"""Read the CA certificates and bearer tokens that are needed to connect to a network's endpoints."""
+"""Read the CA certificates, identities and bearer tokens that are needed to connect to a network's endpoints."""
 
 from __future__ import annotations
 
@@ -7,7 +7,10 @@ from collections.abc import Iterable, Mapping
 from typing import TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.platforms.common.node_identity import NodeIdentity
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import Endpoint, ObjectRef
 from bevel_tui.tasks import gather_all
@@ -19,13 +22,32 @@ async def read_ca_certificates(access: ConnectedCluster, endpoints: Iterable[End
     """Return each endpoint's CA certificate (PEM), keyed by endpoint ID. Certificates that cannot be read are omitted."""
     verified = {endpoint.id: (endpoint.trust, endpoint.authorities) for endpoint in endpoints if endpoint.trust}
     entries = {entry for own, authorities in verified.values() for entry in (own, *authorities)}
-    texts = await _read_entries(access, {entry: entry for entry in entries})
+    texts = await _read_entries(access.client, {entry: entry for entry in entries})
     certificates = {}
     for name, (own, authorities) in verified.items():
-        roots = [texts[entry] for entry in authorities if "BEGIN CERTIFICATE" in texts.get(entry, "")]
+        roots = _join_certificates(texts.get(entry, "") for entry in authorities)
         if roots or own in texts:
-            certificates[name] = "\n".join(dict.fromkeys(roots)) or texts[own]
+            certificates[name] = roots or texts[own]
     return certificates
+
+
+async def read_node_identity(client: ClusterClient, node: LedgerNode, identity: NodeIdentity) -> dict[str, bytes]:
+    """Return the data of a node's Secret, with its organization's TLS roots in place of its own if they can be read.
+
+    Raise ApiError if the node's Secret cannot be read.
+    """
+    ref = ObjectRef("v1", "Secret", identity.secret.format(release=node.release), node.namespace)
+    data = KubeObject(await client.get(ref)).data
+    secret = {key: base64.b64decode(value) for key, value in data.items()}
+    texts = await _read_entries(client, dict(enumerate(identity.locate_authorities(node.namespace))))
+    roots = _join_certificates(texts.values())
+    if roots:
+        secret[identity.roots_key] = roots.encode()
+    return secret
+
+
+def _join_certificates(texts: Iterable[str]) -> str:
+    return "\n".join(dict.fromkeys(text for text in texts if "BEGIN CERTIFICATE" in text))
 
 
 async def read_tokens(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -> dict[str, str]:
@@ -33,14 +55,14 @@ async def read_tokens(access: ConnectedCluster, endpoints: Iterable[Endpoint]) -
 
     Tokens that are missing or are not valid in an HTTP header are omitted.
     """
-    tokens = await _read_entries(access, {e.id: e.token for e in endpoints if e.token is not None})
+    tokens = await _read_entries(access.client, {e.id: e.token for e in endpoints if e.token is not None})
     return {name: token.strip() for name, token in tokens.items() if token.strip().isprintable()}
 
 
-async def _read_entries(access: ConnectedCluster, entries: Mapping[_Key, tuple[ObjectRef, str]]) -> dict[_Key, str]:
+async def _read_entries(client: ClusterClient, entries: Mapping[_Key, tuple[ObjectRef, str]]) -> dict[_Key, str]:
     async def read_data(ref: ObjectRef) -> Mapping[str, str]:
         try:
-            return KubeObject(await access.client.get(ref)).data
+            return KubeObject(await client.get(ref)).data
         except ApiError:
             return {}
 

@@ -6,12 +6,12 @@ Each node is therefore asked for one block per distinct height, which usually me
 
 from __future__ import annotations
 
-import base64
 from collections.abc import Container, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
+from bevel_tui.clusters.ca_certificates import read_node_identity
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.forwarded_target import forward_target
@@ -22,9 +22,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.ledger_facts import HASH_DIGITS
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.network import Network
-from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, Snapshot
-from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
 
 #: A node that fails in one of these ways is left out of the comparison.
@@ -118,11 +116,9 @@ class HashQuerier:
         return {}
 
     async def _read_secret(self, state: NodeState | NodePod) -> dict[str, bytes]:
-        if not self.reader.SECRET:
+        if self.reader.IDENTITY is None:
             return {}
-        ref = ObjectRef("v1", "Secret", self.reader.SECRET.format(release=state.node.release), state.node.namespace)
-        data = KubeObject(await self.clients[state.cluster].get(ref)).data
-        return {key: base64.b64decode(value) for key, value in data.items()}
+        return await read_node_identity(self.clients[state.cluster], state.node, self.reader.IDENTITY)
 
     def _forward_port(self, state: NodeState | NodePod) -> AbstractAsyncContextManager[Target]:
         port = self.reader.PORTS[state.node.role]

@@ -11,7 +11,6 @@ To test the paths between organizations, a node is asked to forward a read-only 
 from __future__ import annotations
 
 import asyncio
-import base64
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AsyncExitStack
@@ -19,6 +18,7 @@ from dataclasses import dataclass, field, replace
 from itertools import chain, starmap
 from typing import NamedTuple
 
+from bevel_tui.clusters.ca_certificates import read_node_identity
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.block_hashes import add_block_hashes
@@ -33,7 +33,6 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected
 from bevel_tui.records.masking.redaction import mask_text
-from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import (
     LedgerMetrics,
     NetworkFacts,
@@ -42,7 +41,6 @@ from bevel_tui.records.snapshot import (
     RequestCounts,
     Snapshot,
 )
-from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all, gather_or_stop, run_tasks
 
 _MAX_CONCURRENT_REQUESTS = 64
@@ -471,11 +469,9 @@ class _NodeQuerier:
                     port = await stack.enter_async_context(client.forward_port(node.namespace, state.pod, relay.port))
                 except ApiError:
                     return {}
-                ref = ObjectRef("v1", "Secret", relay.secret.format(release=node.release), node.namespace)
-                data = KubeObject(await client.get(ref)).data
+                secret = await read_node_identity(client, node, relay.identity)
             target = Target(f"{node.release}.{node.namespace}", port, "127.0.0.1", Dialer(), seconds)
             try:
-                secret = {key: base64.b64decode(value) for key, value in data.items()}
                 return await relay.ask(node, secret, target, reads)
             except (KeyError, ValueError):
                 return {}

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.membership import Membership
     from bevel_tui.platforms.common.naming import NamedRelease, PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
+    from bevel_tui.platforms.common.node_identity import NodeIdentity
     from bevel_tui.platforms.common.peer_lists import PeerListDrift
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
     from bevel_tui.platforms.common.quorums import LedgerNode
@@ -216,8 +217,8 @@ class HashReader(Protocol):
 
     #: the port to forward, by role
     PORTS: Mapping[str, int]
-    #: the name of the Secret with the node's identity, with a ``{release}`` placeholder; empty if none is needed
-    SECRET: str
+    #: None if the node can be queried without credentials
+    IDENTITY: NodeIdentity | None
 
     def count_unconfirmed(self, network: Network) -> int:
         """Return how many of the newest blocks are not final yet."""

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable, Container, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
+from bevel_tui.platforms.common.node_identity import NodeIdentity
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.snapshot import LedgerMetrics, ProcessState, RequestCounts, RequestStep
@@ -92,7 +93,7 @@ class Relay:
 
     This tests whether the nodes can connect to them.
 
-    - `secret` is the name of the Secret with the node's identity, and contains a ``{release}`` placeholder.
+    - `identity` names the Secret with the node's identity.
     - `list_partners` takes an organization's name, and returns one read for each organization that its nodes must be
       able to reach.
     - `ask` takes the node, the Secret's data, the target for `port` and the reads. It returns only the outcomes that
@@ -102,7 +103,7 @@ class Relay:
 
     role: str
     port: int
-    secret: str
+    identity: NodeIdentity
     list_partners: Callable[[str], Sequence[RelayedRead]]
     ask: Callable[
         [LedgerNode, Mapping[str, bytes], Target, Sequence[RelayedRead]], Awaitable[Mapping[RelayedRead, ReadOutcome]]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 
+from bevel_tui.platforms.common.node_identity import NodeIdentity
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -14,7 +15,7 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
 
 PORTS: Mapping[str, int] = {"validator": HTTP_PORT, "member": HTTP_PORT}
-SECRET = ""
+IDENTITY: NodeIdentity | None = None
 #: Clique's signers compete for the newest blocks. A minority of up to this many can seal one block each (EIP-225).
 CLIQUE_DEPTH = 16
 

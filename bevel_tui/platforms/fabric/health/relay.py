@@ -18,6 +18,7 @@ from functools import partial
 from bevel_tui.platforms.common.node_metrics import ReadOutcome, Relay, RelayedRead
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, has_system_channel, list_custom_msp_ids
+from bevel_tui.platforms.fabric.node_identity import NODE_IDENTITY
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status, connect_grpc
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.network import Network
@@ -38,7 +39,7 @@ def describe_relay(network: Network) -> Relay | None:
     """Describe how the network's peers relay queries. Return None for Fabric 2.2, which has no Gateway service."""
     if has_system_channel(network):
         return None
-    return Relay("peer", 7051, "{release}-msp", partial(_list_partners, network), partial(_send_reads, network))
+    return Relay("peer", 7051, NODE_IDENTITY, partial(_list_partners, network), partial(_send_reads, network))
 
 
 def _list_partners(network: Network, organization: str) -> list[RelayedRead]:

@@ -12,17 +12,19 @@ import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.platforms.common.node_identity import NodeIdentity
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.fabric.gateway_messages import Signer
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
 from bevel_tui.platforms.fabric.names import find_msp_id, list_custom_msp_ids
+from bevel_tui.platforms.fabric.node_identity import NODE_IDENTITY
 from bevel_tui.protobuf import encode, read_bytes, read_number
 from bevel_tui.reachability.protocols.grpc_call import connect_grpc
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.network import Network
 
 PORTS: Mapping[str, int] = {"peer": 7051, "orderer": 7050}
-SECRET = "{release}-msp"  # noqa: S105 - a name
+IDENTITY: NodeIdentity | None = NODE_IDENTITY
 DELIVER = {"peer": "/protos.Deliver/Deliver", "orderer": "/orderer.AtomicBroadcast/Deliver"}
 _DELIVER_SEEK_INFO = 5
 _FAIL_IF_NOT_READY = 1

@@ -26,6 +26,7 @@ from bevel_tui.platforms.fabric.names import (
     list_partners,
     releases_by_role,
 )
+from bevel_tui.platforms.fabric.node_identity import NODE_IDENTITY
 from bevel_tui.platforms.fabric.patch_names import METRICS, SERVER_MSP
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import Fabric
@@ -381,9 +382,7 @@ class FabricView:
         """Return a node's endpoints: gRPC, gRPC-Web (which uses the node's own certificate) and operations."""
         trust = (ObjectRef("v1", "Secret", f"{release.name}-tls", self.namespace(organization)), "cacrt")
         node = self.endpoint(organization, release, "grpc", grpc, protocol="tls", probe="fabric-grpc", trust=trust)
-        # A replaced Secret brings its own CA. The channel's TLS roots come from the administrator's MSP.
-        roots = (replace(trust[0], name="admin-msp"), "tlscacerts")
-        node = replace(node, authorities=(roots, (replace(trust[0], name=CA_CERTS), "tls.crt")))
+        node = replace(node, authorities=NODE_IDENTITY.locate_authorities(self.namespace(organization)))
         operations = self.operations_endpoint(organization, release)
         if not has_grpc_web(self.network):
             return node, operations
