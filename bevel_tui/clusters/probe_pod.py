@@ -86,7 +86,7 @@ async def run_probe(
         problem = Problem(message, "Use an image with sh, curl and openssl (probe.image in the preset).")
         return replace(base, took=took(), problem=problem)
     machines = await _list_resolver_machines(access) if probe_log.resolver_failures else ()
-    return replace(base, took=took(), probe_log=probe_log, resolver_machines=machines)
+    return replace(base, took=took(), probe_log=probe_log, resolver_machines=machines, finished_at=time.time())
 
 
 async def _list_resolver_machines(access: ConnectedCluster) -> tuple[str, ...]:

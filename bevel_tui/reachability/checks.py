@@ -430,6 +430,7 @@ class _ClusterChecks:
             command=verdict.command,
             duration=round(verdict.duration, 6),
             phases={name: round(seconds, 6) for name, seconds in verdict.phases.items()},
+            checked_at=time.time(),
         )
 
     # ------------------------------------------------------------ single attempts

@@ -440,6 +440,7 @@ class ProcessQueryResult:
     - `has_metrics`: whether the response was a metrics page that provides `requests`. None for other processes and in
       older snapshots.
     - `is_unreachable`: whether the API server could not connect to the pod's machine.
+    - `asked`: when a forwarded request ended, in seconds since the epoch. None in older snapshots.
     """
 
     network: str
@@ -455,6 +456,7 @@ class ProcessQueryResult:
     has_metrics: bool | None = None
     requests: tuple[RequestCounts, ...] = ()
     is_unreachable: bool = False
+    asked: float | None = None
 
 
 @with_config(_STRICT)

@@ -226,6 +226,7 @@ class PodReport:
     namespace: str = ""
     context: str | None = None
     resolver_machines: tuple[str, ...] = ()
+    finished_at: float | None = None
 
     @property
     def skipped(self) -> str:
@@ -448,4 +449,5 @@ def _make_result(id: str, cluster: str, target: str, report: PodReport, verdict:
         facts=verdict.facts,
         duration=round(report.took, 6) if id == POD else 0.0,
         vantage=report.cluster,
+        checked_at=report.finished_at,
     )
