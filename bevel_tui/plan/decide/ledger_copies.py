@@ -13,14 +13,15 @@ from functools import partial
 from bevel_tui.network.membership import list_memberships
 from bevel_tui.network.services import list_services
 from bevel_tui.plan.decide.equal_copies import ChainTransfer, plan_transfers, predict_positions
-from bevel_tui.plan.decide.newest_block import LedgerCopy, RunState, StartVerdict, VolumeState, check_start
+from bevel_tui.plan.decide.newest_block import check_start
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.start_verdict import LedgerCopy, RunState, StartVerdict, VolumeState
 from bevel_tui.plan.observed import fingerprints, volume_marks
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.node_roles import (
     find_consensus_container,
     find_endorser,
-    find_loss_pattern,
+    is_raft_voter,
     list_consensus_sets,
     list_ledger_sets,
 )
@@ -100,7 +101,7 @@ def list_ledger_claims(running: ObservedState, step: ReleaseStep) -> list[KubeOb
 
 def list_join_steps(steps: Sequence[Step], orderer: ReleaseStep) -> list[ReleaseStep]:
     """Return the releases whose Jobs join an orderer to its channels. Each is named after its channel."""
-    if find_loss_pattern(orderer) is None:
+    if not is_raft_voter(orderer):
         return []
     sets = set(list_consensus_sets(orderer))
     return [step for step in select_releases(steps) if step.cluster == orderer.cluster and sets & set(step.stores_in)]
@@ -197,7 +198,7 @@ def _is_resuming(running: ObservedState, copy: LedgerCopy, step: ReleaseStep) ->
 
     Such a volume needs no deployment, so it can stay unmarked long after the node has caught up.
     """
-    if copy.volume != "replaced" or find_loss_pattern(step):
+    if copy.volume != "replaced" or is_raft_voter(step):
         return False
     for claim in list_ledger_claims(running, step):
         mark = volume_marks.read_mark(claim, None)
@@ -226,7 +227,7 @@ def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadi
     steps = {step.id: step for step in select_releases(proposal.former_steps)}
     nodes = [copy.node for copy in copies if copy.volume != "empty"]
     node_ids = [node.id for node in nodes if not node.managed or _is_running(running, steps[node.id])]
-    orderer_ids = tuple(node_id for node_id in node_ids if find_loss_pattern(steps[node_id]))
+    orderer_ids = tuple(node_id for node_id in node_ids if is_raft_voter(steps[node_id]))
     other_ids = tuple(node_id for node_id in node_ids if node_id not in orderer_ids)
     plan = replace(proposal.plan, steps=proposal.former_steps)
     last_blocks = []

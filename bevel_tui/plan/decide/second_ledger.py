@@ -6,8 +6,8 @@ from collections.abc import Iterable, Mapping
 
 from bevel_tui.plan.decide.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.ledger_copies import PARTNER, VoterStarts, check_voter_starts
-from bevel_tui.plan.decide.newest_block import Danger, LedgerCopy, StartVerdict
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.start_verdict import Danger, LedgerCopy, StartVerdict
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.stored_records import find_applied_network
 from bevel_tui.plan.step_queries import select_releases

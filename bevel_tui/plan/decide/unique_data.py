@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable
 
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_services
-from bevel_tui.plan.observed.node_roles import find_loss_pattern
+from bevel_tui.plan.observed.node_roles import is_raft_voter
 from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
@@ -47,7 +47,7 @@ def describe_contents(network: Network, step: ReleaseStep, claim: str) -> str:
     workload = _find_workload(step, claim)
     if not workload:
         return f"the files of {step.release}"
-    if find_loss_pattern(step) is not None:  # an orderer's data is unique only if its channels lose their quorum
+    if is_raft_voter(step):  # an orderer's data is unique only if its channels lose their quorum
         return BLOCKS
     contents = platform(network.platform.type).only_in_volumes.get(step.chart, {})
     return next((content for part, content in contents.items() if part in workload), BLOCKS)

@@ -45,6 +45,11 @@ def list_ledger_sets(step: ReleaseStep) -> list[ObjectRef]:
     return list_consensus_sets(step) or list_rendered(step, "StatefulSet")
 
 
+def is_raft_voter(step: ReleaseStep) -> bool:
+    """Return whether a release runs a voter whose leader remembers how long its log was."""
+    return find_loss_pattern(step) is not None
+
+
 def find_loss_pattern(step: ReleaseStep) -> str | None:
     """Return the pattern of the error that a Raft node exits with when it has lost blocks, or None for other nodes."""
     node = find_consensus_container(step.chart)

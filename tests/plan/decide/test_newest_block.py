@@ -7,7 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.plan.decide.newest_block import LedgerCopy, check_start
+from bevel_tui.plan.decide.newest_block import check_start
+from bevel_tui.plan.decide.start_verdict import LedgerCopy
 from bevel_tui.platforms.common.quorums import LedgerNode, build_consensus, count_majority
 
 

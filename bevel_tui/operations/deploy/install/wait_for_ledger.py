@@ -14,8 +14,8 @@ from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.decision import LedgerWait
-from bevel_tui.plan.decide.newest_block import LedgerCopy
 from bevel_tui.plan.decide.second_ledger import OLDER_VOLUME
+from bevel_tui.plan.decide.start_verdict import LedgerCopy
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.plan.step_queries import select_releases

@@ -27,10 +27,15 @@ from bevel_tui.plan.decide.ledger_copies import (
     list_ledger_claims,
     read_completion_times,
 )
-from bevel_tui.plan.decide.newest_block import LedgerCopy, StartStage, StartVerdict
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.start_verdict import LedgerCopy, StartStage, StartVerdict
 from bevel_tui.plan.decide.steps.lost_objects import find_lost_results
-from bevel_tui.plan.observed.node_roles import find_consensus_container, find_loss_pattern, list_consensus_sets
+from bevel_tui.plan.observed.node_roles import (
+    find_consensus_container,
+    find_loss_pattern,
+    is_raft_voter,
+    list_consensus_sets,
+)
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, select_each
 from bevel_tui.plan.observed.step_questions import LastLogLines
 from bevel_tui.plan.step_queries import select_releases
@@ -160,7 +165,7 @@ def _list_catching_up(proposal: Proposal, starting_ids: Container[str]) -> tuple
 def _plan_leader_reset(proposal: Proposal, returning_ids: Container[str]) -> OrderersWithLostBlocks | None:
     """Return the orderers whose leader has survived and expects blocks that they have lost, if there are any."""
     running = proposal.running
-    orderers = [step for step in _list_former_voters(proposal) if find_loss_pattern(step)]
+    orderers = [step for step in _list_former_voters(proposal) if is_raft_voter(step)]
     own = [step for step in orderers if step.managed]
     crashed = select_each(lambda step: _has_lost_blocks(running, step), own)
     returning = [step for step in own if step.id in returning_ids or step in crashed]
