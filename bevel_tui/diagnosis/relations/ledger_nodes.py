@@ -222,12 +222,12 @@ def _mark_silent_kubelets(snapshot: Snapshot, shape: LedgerShape, states: list[N
                 by_machine.setdefault((state.cluster, pod.pod_spec.node_name), []).append(state)
     unseen: set[LedgerNode] = set()
     for neighbours in by_machine.values():
-        if not any(_is_missed(shape, state, states) for state in neighbours):
+        if not any(is_missed(shape, state, states) for state in neighbours):
             unseen.update(state.node for state in neighbours)
     return [replace(one, state="unseen", has_silent_kubelet=True) if one.node in unseen else one for one in states]
 
 
-def _is_missed(shape: LedgerShape, state: NodeState, states: Sequence[NodeState]) -> bool:
+def is_missed(shape: LedgerShape, state: NodeState, states: Sequence[NodeState]) -> bool:
     """Return whether a request to a node was lost, or the nodes that should be connected to it see only each other."""
     node = state.node
     reads = [read for other in states for read in other.relayed if read.partner == node.organization]

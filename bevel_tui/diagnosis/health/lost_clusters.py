@@ -1,0 +1,70 @@
+"""Name the cluster that a working ledger is missing, instead of one of that cluster's nodes.
+
+Pods keep running without their API server, so its silence says nothing about them. Only the nodes in the other clusters
+can tell that a cluster is cut off.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, is_missed
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.text.enumerations import join_names
+
+
+def name_lost_cluster(snapshot: Snapshot, shape: LedgerShape, health: Health) -> Health:
+    """Return `health` with a reason that names the missing cluster, if that cluster accounts for every fault."""
+    if health.answer != "yes":
+        return health
+    silent = {cluster.cluster for cluster in snapshot.clusters if cluster.access.state == "unreachable"}
+    missing = {
+        one.cluster for one in health.nodes if one.state == "down" or (one.cluster in silent and one.node.managed)
+    }
+    if len(missing) != 1:
+        return health
+    (cluster,) = missing
+    if _has_other_faults(health, cluster):
+        return health
+    nodes = _list_ledger_holders(health, cluster)
+    if cluster not in silent:
+        return _name_stopped_cluster(health, cluster, nodes)
+    if is_cut_off(shape, health, cluster):
+        return replace(
+            health, reason=f"cluster {cluster} is not responding, and the other nodes have lost contact with it"
+        )
+    return replace(health, reason=f"cluster {cluster}'s API server is not responding, so its nodes cannot be checked")
+
+
+def is_cut_off(shape: LedgerShape, health: Health, cluster: str) -> bool:
+    """Return whether the ledger works without a cluster, and its other nodes miss all of that cluster's nodes."""
+    nodes = _list_ledger_holders(health, cluster)
+    return health.answer == "yes" and bool(nodes) and all(is_missed(shape, state, health.nodes) for state in nodes)
+
+
+def _list_ledger_holders(health: Health, cluster: str) -> list[NodeState]:
+    return [state for state in health.nodes if state.cluster == cluster and state.node.role != "chaincode"]
+
+
+def _has_other_faults(health: Health, cluster: str) -> bool:
+    organizations = {state.node.organization for state in health.nodes if state.cluster == cluster}
+    return (
+        not organizations.issuperset(health.blocked)
+        or any(broken.state.cluster != cluster and not broken.is_unconfirmed for broken in health.broken_links)
+        or any(cluster not in cut for cut in health.cuts)
+        or any(organizations.isdisjoint(partners) for partners in health.unreached)
+        or any(cluster not in (loss.source, loss.target) for loss in health.packet_losses)
+    )
+
+
+def _name_stopped_cluster(health: Health, cluster: str, nodes: Sequence[NodeState]) -> Health:
+    # a cluster's only node is more useful by its own name, and one that is only unready still takes part
+    if len(nodes) < 2 or any(state.state != "down" or state.is_only_unready for state in nodes):
+        return health
+    reason = f"all nodes in cluster {cluster} are down"
+    blocked = {name: replace(health.organizations[name], reason=reason) for name in health.blocked}
+    if blocked:
+        reason = f"not from {join_names(health.blocked, most=3)}: {reason}"
+    return replace(health, reason=reason, organizations=health.organizations | blocked)
