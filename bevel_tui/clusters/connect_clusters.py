@@ -128,13 +128,14 @@ def _combine_errors(failures: Mapping[str, BevelError]) -> BevelError:
 
 def _advise_on_lost_clusters(network: Network, gone: Sequence[str]) -> str:
     """Return advice on how to keep a deployed network running after losing the clusters in `gone`."""
+    restore = (
+        "set `context` in the preset to a new cluster, restore the backups there (bevel-tui restore FILE --key KEY-FILE "
+        "--context CONTEXT), then deploy."
+    )
     if founder(network).cluster in gone:
-        return (
-            "set `context` in the preset to a new cluster, restore the backups there (bevel-tui restore FILE --key KEY-FILE "
-            "--context CONTEXT), then deploy."
-        )
+        return restore
     flags = " ".join(f"--forget-cluster {name}" for name in gone)
-    return f"remove the cluster and its organizations from the preset, then deploy with {flags}."
+    return f"{restore} To continue without it, remove the cluster and its organizations from the preset, then deploy with {flags}."
 
 
 async def _is_deployed_in(clusters: Iterable[ConnectedCluster], network: str) -> bool:

@@ -65,15 +65,17 @@ def find_deployed_network(
     *,
     accepts_copies: bool = False,
     accepts_retired: bool = False,
+    is_quick: bool = False,
 ) -> DeployedNetwork:
     """Find the deployed network called `name`, or the only deployed network if `name` is None. Raises BevelError.
 
     `contexts` are the --context values. Set `accepts_copies` to tolerate conflicting copies of the network, which a
     restore can leave behind. This is meant for commands that only print the stored preset, since the user needs it
-    after a restore. With `accepts_retired`, a context that points to a retired cluster selects that cluster.
+    after a restore. With `accepts_retired`, a context that points to a retired cluster selects that cluster. With
+    `is_quick`, the search does not wait for a cluster of the network that is not responding.
     """
     try:
-        search = _search(name, contexts, kubeconfig, assigns_all=accepts_retired)
+        search = _search(name, contexts, kubeconfig, assigns_all=accepts_retired, is_quick=is_quick)
     except BevelError as error:
         raise NotDeployedError(error.code, error.message, details=error.details, remedy=error.remedy) from None
     networks = search.networks
@@ -93,10 +95,16 @@ def strip_cluster(option: str) -> str:
 
 
 def _search(
-    name: str | None, contexts: Sequence[str], kubeconfig: str | None, *, assigns_all: bool = False
+    name: str | None,
+    contexts: Sequence[str],
+    kubeconfig: str | None,
+    *,
+    assigns_all: bool = False,
+    is_quick: bool = False,
 ) -> NetworkSearch:
     assigned = [strip_cluster(context) for context in contexts if assigns_all or _CLUSTER.match(context)]
-    return asyncio.run(find_networks(name, [strip_cluster(context) for context in contexts], kubeconfig, assigned))
+    context_names = [strip_cluster(context) for context in contexts]
+    return asyncio.run(find_networks(name, context_names, kubeconfig, assigned, is_quick=is_quick))
 
 
 def refuse_unknown_name(name: str, contexts: Sequence[str], kubeconfig: str | None) -> None:

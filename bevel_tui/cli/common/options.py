@@ -297,7 +297,10 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
     kubeconfig = ctx.params.get("kubeconfig")
     try:
         accepts_retired = ctx.info_name == "backup"
-        deployed = find_deployed_network(name, get_context_options(), kubeconfig, accepts_retired=accepts_retired)
+        is_quick = name is not None and ctx.info_name in ("status", "diagnose", "dashboard")
+        deployed = find_deployed_network(
+            name, get_context_options(), kubeconfig, accepts_retired=accepts_retired, is_quick=is_quick
+        )
     except NotDeployedError as error:
         if name is None:
             raise

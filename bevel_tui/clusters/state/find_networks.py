@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import nullcontext, suppress
 from typing import Literal, NamedTuple
@@ -32,10 +33,12 @@ from bevel_tui.plan.observed.stored_records import (
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.tasks import gather_or_stop
+from bevel_tui.tasks import gather_or_stop, run_tasks
 
 #: how long to wait for each context to respond
 _TIMEOUT_SECONDS = 10.0
+#: how long a quick search waits for the remaining clusters of a network that it has found
+_QUICK_SECONDS = 1.0
 
 
 class FoundNetwork(NamedTuple):
@@ -107,13 +110,20 @@ class NetworkSearch(NamedTuple):
 
 
 async def find_networks(
-    name: str | None, context_names: Sequence[str], kubeconfig: str | None, assigned: Collection[str] = ()
+    name: str | None,
+    context_names: Sequence[str],
+    kubeconfig: str | None,
+    assigned: Collection[str] = (),
+    *,
+    is_quick: bool = False,
 ) -> NetworkSearch:
     """Find the networks called `name`, or all networks if it is None.
 
     Search the contexts in `context_names`, or every context if it is empty. If a network has more clusters, the
     remaining contexts are searched for those too. `assigned` lists the contexts in `context_names` that the user mapped
     to a cluster with ``CLUSTER=CONTEXT``. Raise BevelError if the kubeconfig is unusable or a context is unknown.
+
+    See `read_sites` for `is_quick`.
     """
     merged = contexts.read(kubeconfig)
     if not merged.contexts:
@@ -121,12 +131,14 @@ async def find_networks(
     places = merged.list_choices()
     chosen = [ContextChoice(merged.context(context).name) for context in context_names] or places
     with nullcontext() if context_names else logins.listing():
-        sites, failures = await read_sites(chosen, name, kubeconfig)
+        sites, failures = await read_sites(chosen, name, kubeconfig, is_quick=is_quick)
     names = list(dict.fromkeys(site.network for site in sites))
     others: list[NetworkSite] = []
     if context_names and len(names) == 1 and not is_self_contained(sites):
         with logins.listing():
-            others, _ = await read_sites([place for place in places if place not in chosen], names[0], kubeconfig)
+            others, _ = await read_sites(
+                [place for place in places if place not in chosen], names[0], kubeconfig, is_quick=is_quick
+            )
     networks = []
     for network in names:
         own = [site for site in sites if site.network == network]
@@ -142,11 +154,12 @@ def _list_names(network: Network) -> frozenset[str]:
 
 
 async def read_sites(
-    places: Sequence[ContextChoice], name: str | None, kubeconfig: str | None
+    places: Sequence[ContextChoice], name: str | None, kubeconfig: str | None, *, is_quick: bool = False
 ) -> tuple[list[NetworkSite], dict[ContextChoice, BevelError]]:
     """Return the network records found in the given contexts, and the error for each context that could not be read.
 
-    If `name` is None, the records of all networks are returned.
+    If `name` is None, the records of all networks are returned. With `is_quick`, slow contexts are left out if the
+    records that were found name them. That suits a read-only caller that goes on to contact those contexts itself.
     """
     sites: dict[ContextChoice, list[NetworkSite]] = {place: [] for place in places}
     failures: dict[ContextChoice, BevelError] = {}
@@ -166,8 +179,30 @@ async def read_sites(
         except TimeoutError:
             failures[place] = BevelError(Code.CLUSTER_UNREACHABLE, f"no response within {_TIMEOUT_SECONDS:.0f} s")
 
-    await gather_or_stop(*map(read, places))
-    return [site for place in places for site in sites[place]], failures
+    def list_sites() -> list[NetworkSite]:
+        return [site for place in places for site in sites[place]]
+
+    async with run_tasks(*map(read, places)) as tasks:
+        pending = dict(zip(tasks, places, strict=True))
+        while pending:
+            done, _ = await asyncio.wait(pending, timeout=_QUICK_SECONDS if is_quick else None)
+            for task in done:
+                task.result()
+                del pending[task]
+            if pending and {place.context for place in pending.values()} <= _list_recorded_contexts(list_sites()):
+                await logins.wait_for_logins()
+                break
+    return list_sites(), failures
+
+
+def _list_recorded_contexts(sites: Sequence[NetworkSite]) -> set[str]:
+    """Return the contexts in the preset of the network that `sites` belong to, or none if that is unreadable."""
+    if not sites:
+        return set()
+    try:
+        return {cluster.context for cluster in FoundNetwork(sites[0].network, sites).parse().clusters}
+    except BevelError:
+        return set()
 
 
 async def _read_cluster(client: ClusterClient, place: ContextChoice, name: str | None) -> list[NetworkSite]:

@@ -23,7 +23,8 @@ from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, NodeAnswers, query
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
 from bevel_tui.operations.deploy.probe.reachability import LiveReachability
@@ -238,6 +239,10 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
     return _has_current_nodes(health) and are_requests_succeeding and not has_failed_check
 
 
+def _is_missing(state: NodeState) -> bool:
+    return state.state == "down" or (state.state == "unseen" and state.node.managed)
+
+
 def _can_skip_block_wait(health: Health) -> bool:
     """Return whether the nodes' responses already show what waiting for a new block would reveal.
 
@@ -245,7 +250,13 @@ def _can_skip_block_wait(health: Health) -> bool:
     that node to time out again.
     """
     has_hung_node = any(state.unresponsive_processes or state.is_unreachable for state in health.nodes)
-    return _has_current_nodes(health) or (bool(health.failed_nodes or health.is_split) and not has_hung_node)
+    # without some of its voters, a chain that works can still take many seconds for its next block
+    is_short_of_voters = health.answer == "yes" and any(
+        one.node.role in VOTER_ROLES and _is_missing(one) for one in health.nodes
+    )
+    has_figures = any(state.figures for state in health.nodes)
+    is_explained = bool(health.failed_nodes or health.is_split or (is_short_of_voters and has_figures))
+    return _has_current_nodes(health) or (is_explained and not has_hung_node)
 
 
 def _has_current_nodes(health: Health) -> bool:

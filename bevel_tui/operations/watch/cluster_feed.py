@@ -47,8 +47,8 @@ from bevel_tui.tasks import gather_or_stop, run_tasks
 #: minimum and maximum delay in seconds between connection attempts
 _MIN_RETRY_DELAY = 2.0
 _MAX_RETRY_DELAY = 30.0
-#: timeout in seconds for connecting and receiving the first response
-_CONNECT_TIMEOUT_SECONDS = 12.0
+#: timeout in seconds for the first response, and again for measuring the access
+_CONNECT_TIMEOUT_SECONDS = 8.0
 #: seconds between measurements of the API latency
 _RECHECK_INTERVAL = 10.0
 #: how many seconds a pod's measurements remain valid
@@ -250,6 +250,7 @@ class ClusterFeed:
             try:
                 async with time_limit(_CONNECT_TIMEOUT_SECONDS):
                     self.client = await self._connect(self.context, self.way.kubeconfig)
+                async with time_limit(_CONNECT_TIMEOUT_SECONDS):
                     self.access = await measure_access(self.client)
                 wait = _MIN_RETRY_DELAY
                 await self._watch_cluster(self.client)

@@ -54,6 +54,7 @@ from bevel_tui.plan.decide.proposal import Planner, make_caching_planner
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory, list_stopped_presets
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import MutableObject, get_mutable
@@ -68,6 +69,8 @@ TICK = 1.0
 AGED = 3.0
 #: seconds to wait for slow clusters before taking the first snapshot without them
 TIMEOUT_SECONDS = 4.0
+#: seconds after which a single snapshot starts on the clusters that have responded
+_HEAD_START_SECONDS = 1.0
 #: concurrent list requests per cluster; each extra connection costs a TLS handshake, and each extra batch a round trip
 _MAX_CONCURRENT_LISTS = 12
 #: timeout in seconds for comparing all clusters with their releases
@@ -651,27 +654,57 @@ async def _read_once(
     wanted: WatchScope, within: float, probe: bool, show: Callable[[Snapshot], None] | None
 ) -> Snapshot:
     async with Watching(wanted, is_single=True) as watching, run_tasks(_show_partial_snapshots(watching, show)):
-        await watching.settled(within)
-        watching.refuse_conflicts()
-        from bevel_tui.operations.watch.checks import examine_once
-        from bevel_tui.operations.watch.deploy_refusals import read_deploy_refusals
-
-        running = watching.running_networks()
-        # report data loss in a stopped network only if the user asked for that network
-        to_check = watching.networks() if wanted.networks else running
-        verdicts, health_results, _ = await gather_or_stop(
-            gather_or_stop(*(read_deploy_refusals(watching, network, within) for network in to_check)),
-            gather_or_stop(*(examine_once(watching, network) for network in running if probe)),
-            watching.compare(within),
-        )
-        if not all(health_results):  # the cause may be a change made after the objects were listed
-            await watching.read_again(5.0)
+        results = await _examine_while_connecting(watching, within, probe)
         snapshot = await complete_snapshot(watching)
-        failures = [read_last_failure(network.name, watching.names(network.name)) for network in running]
-        snapshot = replace(snapshot, checks=(*snapshot.checks, *chain(*verdicts), *filter(None, failures)))
+        failures = [read_last_failure(one.name, watching.names(one.name)) for one in watching.running_networks()]
+        snapshot = replace(snapshot, checks=(*snapshot.checks, *results, *filter(None, failures)))
     if not snapshot.clusters:
         raise no_network_found_error(watching)
     return snapshot
+
+
+async def _examine_while_connecting(watching: Watching, within: float, probe: bool) -> list[CheckResult]:
+    """Run `_examine_networks` once the responding clusters have been read, and again if another one responds later.
+
+    The other nodes' requests to a lost cluster time out too, and these timeouts should not add up.
+    """
+    async with run_tasks(watching.settled(within)) as (reading,):
+        await asyncio.wait([reading], timeout=_HEAD_START_SECONDS)
+        while not reading.done() and (busy := _list_feeds_being_read(watching)):
+            async with run_tasks(busy[0].settled.wait()) as (settling,):
+                await asyncio.wait([reading, settling], return_when=asyncio.FIRST_COMPLETED)
+        late = [feed for feed in watching.feeds.values() if not feed.settled.is_set()]
+        if not reading.done() and len(late) < len(watching.feeds):
+            async with run_tasks(_examine_networks(watching, within, probe)) as (examining,):
+                await reading
+                if all(feed.client is None for feed in late):
+                    return await examining
+            await watching.settled(TIMEOUT_SECONDS)  # the examination may have been relisting
+        await reading
+    return await _examine_networks(watching, within, probe)
+
+
+def _list_feeds_being_read(watching: Watching) -> list[ClusterFeed]:
+    return [feed for feed in watching.feeds.values() if feed.client is not None and not feed.settled.is_set()]
+
+
+async def _examine_networks(watching: Watching, within: float, probe: bool) -> list[CheckResult]:
+    """Query the nodes, run the checks and look for manual changes. Return the results of `read_deploy_refusals`."""
+    from bevel_tui.operations.watch.checks import examine_once
+    from bevel_tui.operations.watch.deploy_refusals import read_deploy_refusals
+
+    watching.refuse_conflicts()
+    running = watching.running_networks()
+    # report data loss in a stopped network only if the user asked for that network
+    to_check = watching.networks() if watching.wanted.networks else running
+    verdicts, health_results, _ = await gather_or_stop(
+        gather_or_stop(*(read_deploy_refusals(watching, network, within) for network in to_check)),
+        gather_or_stop(*(examine_once(watching, network) for network in running if probe)),
+        watching.compare(within),
+    )
+    if not all(health_results):  # the cause may be a change made after the objects were listed
+        await watching.read_again(5.0)
+    return list(chain(*verdicts))
 
 
 async def _show_partial_snapshots(watching: Watching, show: Callable[[Snapshot], None] | None) -> None:
