@@ -11,6 +11,7 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, is_missed
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
@@ -42,6 +43,19 @@ def is_cut_off(shape: LedgerShape, health: Health, cluster: str) -> bool:
     """Return whether the ledger works without a cluster, and its other nodes miss all of that cluster's nodes."""
     nodes = _list_ledger_holders(health, cluster)
     return health.answer == "yes" and bool(nodes) and all(is_missed(shape, state, health.nodes) for state in nodes)
+
+
+def list_expected_peers(peers: Sequence[NodeState], organization: str) -> list[LedgerNode]:
+    """Return the peers of a channel that an organization's peer count should include.
+
+    A count does not say which peer is missing. It is one that cannot be observed, if the organization's forwarded reads
+    reached all the others but not that one.
+    """
+    reads = [read for state in peers if state.node.organization == organization for read in state.relayed]
+    reached = {organization} | {read.partner for read in reads if read.state == "answers"}
+    unreached = [state for state in peers if state.node.organization not in reached]
+    lost = unreached if len(reached) > 1 and all(state.state == "unseen" for state in unreached) else []
+    return [state.node for state in peers if state not in lost]
 
 
 def _list_ledger_holders(health: Health, cluster: str) -> list[NodeState]:
