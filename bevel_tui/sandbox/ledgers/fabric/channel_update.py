@@ -78,7 +78,8 @@ def _make_change(context: PodContext, member: str, orderer: str, received: dict[
     Like the real Job, a signer that has no copy of the certificates takes them from the `received` update.
     """
     if received is not None and not context.env.get("DEFINITION"):
-        return {key: received.get(key) for key in (("certificate",) if orderer else ("admin", "authority", "anchor"))}
+        keys = ("certificate",) if orderer else ("admin", "authority", "ca", "anchor")
+        return {key: received.get(key) for key in keys}
     if orderer:
         certificate = context.files.get("/certificate/servercrt", b"")
         if b"BEGIN CERTIFICATE" not in certificate:
@@ -97,7 +98,8 @@ def _make_change(context: PodContext, member: str, orderer: str, received: dict[
     port = context.env.get("ANCHOR_PORT", "")
     if not host or not port.isdigit():
         raise context.fail("jq: invalid JSON text passed to --argjson", 2)
-    return {"admin": defined["admin"], "authority": defined.get("authority", ""), "anchor": f"{host}:{port}"}
+    digests = {key: defined.get(key, "") for key in ("admin", "authority", "ca")}
+    return {**digests, "anchor": f"{host}:{port}"}
 
 
 def _read_update(context: PodContext, received_update: bytes) -> dict[str, Any]:
@@ -163,6 +165,7 @@ def _apply_update(channel: SimulatedChannel, document: dict[str, Any]) -> list[s
     elif document["joins"]:
         channel.members[member] = document["admin"]
         channel.authority_keys[member] = document["authority"]
+        channel.authorities[member] = document["ca"]
         channel.anchors.add(document["anchor"].partition(":")[0])
     else:
         del channel.members[member]
