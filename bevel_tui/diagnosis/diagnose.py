@@ -1,29 +1,31 @@
-"""The diagnosis pipeline: apply the rules, derive remedies, link causes, add evidence and mask secrets.
+"""The diagnosis pipeline: apply the rules, collect clues, link causes and finish the findings.
 
-To keep rules small, each looks at only one kind of object. Anything that involves several findings happens here, after
-all rules have run.
+To keep rules small, each looks at only one kind of object, and reports drafts. Other evidence is added as a `Clue`,
+whose remedy is only a candidate until `finish_finding` chooses.
 """
 
 from __future__ import annotations
 
-from bevel_tui.diagnosis.causes.circumstances import add_circumstances
+from dataclasses import replace
+
+from bevel_tui.diagnosis.causes.circumstances import list_circumstance_finders
 from bevel_tui.diagnosis.causes.more_evidence import add_evidence
 from bevel_tui.diagnosis.causes.outdated_log_lines import find_outdated_lines
 from bevel_tui.diagnosis.causes.path_explanations import explain_paths
 from bevel_tui.diagnosis.causes.root_causes import link_causes, order_findings
-from bevel_tui.diagnosis.causes.server_errors import add_server_errors
+from bevel_tui.diagnosis.causes.server_errors import find_server_error
 from bevel_tui.diagnosis.causes.shared_causes import find_shared_causes
-from bevel_tui.diagnosis.finding import Pending, find_access, finish_finding
+from bevel_tui.diagnosis.finding import Pending, find_access
+from bevel_tui.diagnosis.finish import finish_finding
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
-from bevel_tui.diagnosis.refused_deployments import account_for_refusals
 from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes, is_transient
-from bevel_tui.diagnosis.rules.all_rules import MULTI_CLUSTER_RULES, apply_rules, collect_findings
+from bevel_tui.diagnosis.rules.all_rules import MULTI_CLUSTER_RULES, collect_findings
 from bevel_tui.diagnosis.rules.api_access import is_cluster_responding
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.fallback_rules import report_unrecognized_problems
 from bevel_tui.diagnosis.rules.not_yet_created import find_pending_objects
 from bevel_tui.diagnosis.rules.running_logs import report_unrecognized_log_errors
-from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.findings import Diagnosis, FindingDraft
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 
@@ -33,68 +35,70 @@ def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
     The root causes of a broken path come first, then the others by severity, each followed by its consequences. If
     `kubeconfig` is given, the suggested commands use it instead of the default one.
     """
-    findings = []
-    for finding in add_evidence(snapshot, find_problems(snapshot)):
-        remedy = account_for_refusals(snapshot, finding, kubeconfig)
-        findings.append(finish_finding(finding, find_access(snapshot, finding.cluster, kubeconfig), remedy))
+    drafts = add_evidence(snapshot, find_problems(snapshot))
+    findings = (finish_finding(draft, find_access(snapshot, draft.cluster, kubeconfig), snapshot) for draft in drafts)
     return Diagnosis(findings=tuple(findings))
 
 
-def find_problems(snapshot: Snapshot) -> list[Finding]:
+def find_problems(snapshot: Snapshot) -> list[FindingDraft]:
     """Return the same findings as `diagnose`, but unfinished and without the additional evidence.
 
     A cluster's findings are cached with its snapshot, so in a stream of snapshots only the clusters that changed are
     diagnosed again.
     """
-    findings: list[Finding] = []
+    findings: list[FindingDraft] = []
     for cluster in snapshot.clusters:
         pending = find_pending_objects(snapshot, cluster)
         past_lines = find_outdated_lines(snapshot, cluster)
         findings += _diagnose_cluster(cluster, pending, past_lines)
     findings += (finding for rule in MULTI_CLUSTER_RULES for finding in rule(snapshot))
-    findings = [f.model_copy(update={"severity": "info"}) if is_transient(snapshot, f) else f for f in findings]
+    findings = [replace(f, severity="info") if is_transient(snapshot, f) else f for f in findings]
     findings = list(downgrade_rollout_crashes(findings))
     return explain_paths(snapshot, _add_shared_causes(snapshot, link_causes(snapshot, findings)), findings)
 
 
 @cache_in_snapshot
-def diagnose_objects(cluster: ClusterSnapshot, pending: Pending) -> tuple[Finding, ...]:
-    """Return the masked findings about the objects that a deployment watches, linked and ordered as in `diagnose`.
+def diagnose_objects(cluster: ClusterSnapshot, pending: Pending) -> tuple[FindingDraft, ...]:
+    """Return the drafts about the objects that a deployment watches, linked and ordered as in `diagnose`.
 
     Unlike `diagnose`, this keeps the findings about objects that are only waiting as expected, and does not change
     severities.
     """
-    findings = apply_rules(cluster, pending)
+    findings = collect_findings(cluster, pending)
     if len(findings) < 2 or all(finding.severity == "info" for finding in findings):
         return findings
     unordered = {finding.id: finding for finding in findings}
-    linked = link_causes(Snapshot(cluster.now, (cluster,)), findings).findings
-    ordered = [unordered.pop(one.id).model_copy(update={"caused_by": one.caused_by}) for one in linked]
+    linked = link_causes(Snapshot(cluster.now, (cluster,)), findings)
+    ordered = [replace(unordered.pop(one.id), caused_by=one.caused_by) for one in linked]
     return (*ordered, *unordered.values())
 
 
 @cache_in_snapshot
 def _diagnose_cluster(
     cluster: ClusterSnapshot, pending: Pending, past_lines: frozenset[tuple[str, str]]
-) -> list[Finding]:
+) -> list[FindingDraft]:
     findings = collect_findings(cluster, pending)
     if is_cluster_responding(cluster):
         findings += (*report_unrecognized_log_errors(cluster, past_lines), *report_unrecognized_problems(cluster))
     if not findings:
         return []
-    from bevel_tui.diagnosis.remedies.remedies_from_objects import (
-        derive_remedies,
-    )  # imported lazily, because a healthy network needs no remedies
+    from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedy  # a healthy network does not need it
 
-    return list(add_circumstances(cluster, add_server_errors(cluster, derive_remedies(cluster, findings))))
+    explained = []
+    for finding in findings:
+        draft = finding
+        for find_clue in (derive_remedy, find_server_error, *list_circumstance_finders(finding)):
+            draft = draft.add(find_clue(cluster, draft))
+        explained.append(draft)
+    return explained
 
 
-def _add_shared_causes(snapshot: Snapshot, diagnosis: Diagnosis) -> tuple[Finding, ...]:
-    findings_by_id = {finding.id: finding for finding in diagnosis.findings}
-    for finding, members in find_shared_causes(snapshot, diagnosis.roots):
+def _add_shared_causes(snapshot: Snapshot, findings: tuple[FindingDraft, ...]) -> tuple[FindingDraft, ...]:
+    findings_by_id = {finding.id: finding for finding in findings}
+    for finding, members in find_shared_causes(snapshot, [one for one in findings if one.caused_by is None]):
         findings_by_id[finding.id] = finding
         for member in members:
-            findings_by_id[member.id] = findings_by_id[member.id].model_copy(update={"caused_by": finding.id})
-    if len(findings_by_id) == len(diagnosis.findings):
-        return diagnosis.findings
+            findings_by_id[member.id] = replace(findings_by_id[member.id], caused_by=finding.id)
+    if len(findings_by_id) == len(findings):
+        return findings
     return tuple(order_findings(DependencyGraph(snapshot), findings_by_id))

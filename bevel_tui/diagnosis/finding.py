@@ -1,8 +1,4 @@
-"""Create, extend and finish findings.
-
-While a diagnosis runs, a finding has candidate remedies, of which `Finding.advice` is the best. Its public `remedy`,
-`command` and `effect` are empty until `finish_finding` renders them.
-"""
+"""Declare rules, and create the drafts that they report."""
 
 from __future__ import annotations
 
@@ -14,19 +10,18 @@ from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.records.commands import CommandAccess, ShellCommand, build_rollback, kubectl
-from bevel_tui.records.findings import Facts, Finding, Severity
-from bevel_tui.records.masking.redaction import mask_text, may_contain_secret
+from bevel_tui.records.findings import Facts, FindingDraft, Severity
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.remedy import Basis, Remedy, make_remedy
+from bevel_tui.records.remedy import Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
 
 #: missing objects that an unfinished step may still create
 Pending = frozenset[ObjectRef]
 
-Rule = Callable[[ClusterSnapshot, Pending], Iterable[Finding]]
+Rule = Callable[[ClusterSnapshot, Pending], Iterable[FindingDraft]]
 #: a rule that needs all clusters
-WideRule = Callable[[Snapshot], Iterable[Finding]]
+WideRule = Callable[[Snapshot], Iterable[FindingDraft]]
 
 
 CLUSTER_RULES: list[Rule] = []
@@ -84,27 +79,27 @@ class ClusterItem(NamedTuple):
         severity: Severity | None = None,
         terminal: bool = False,
         facts: Facts = _NO_FACTS,
-    ) -> Finding:
+    ) -> FindingDraft:
         """Create a finding about this item. The severity defaults to the one in the catalogue.
 
         Each piece of evidence is shortened to one line without control characters. Unless `facts` already has a
         quotation, the evidence is used as the quotation.
         """
-        finding = Finding(
+        lines = tuple(dict.fromkeys(line for line in map(quote, evidence) if line))
+        return FindingDraft(
             code=code,
             severity=severity or BY_CODE[code].severity,
             cluster=self.cluster,
             namespace=self.namespace or None,
             kind=self.kind,
             name=self.name,
-            cause=cause,
-            evidence=tuple(dict.fromkeys(line for line in map(quote, evidence) if line)),
-            remedy="",
+            sentences=(cause,),
+            remedies=(make_remedy(remedy, command),),
+            evidence=lines,
+            facts=replace(facts, quotation=facts.quotation or " ".join(lines)),
             blames=tuple(blames),
             terminal=terminal,
         )
-        quotation = facts.quotation or " ".join(finding.evidence)
-        return finding.with_facts(replace(facts, remedies=(make_remedy(remedy, command),), quotation=quotation))
 
 
 def locate(snapshot: ClusterSnapshot, kind: str, obj: KubeObject) -> ClusterItem:
@@ -117,20 +112,9 @@ def locate_cluster(name: str) -> ClusterItem:
     return ClusterItem(name, "Cluster", "", name)
 
 
-def has_no_remedy(finding: Finding) -> bool:
+def has_no_remedy(finding: FindingDraft) -> bool:
     """Return whether a finding has no known remedy."""
     return finding.advice.includes(NO_REMEDY)
-
-
-def end_sentence(text: str) -> str:
-    """Add a full stop to `text` unless it already ends with one, or with a question or exclamation mark."""
-    return text if text.endswith((".", "!", "?")) else f"{text.removesuffix(':')}."
-
-
-def propose_remedy(finding: Finding, advice: str | Remedy, basis: Basis | None = None) -> Finding:
-    """Return the finding with another candidate remedy. Omit `basis` for one that extends `finding.advice`."""
-    candidate = make_remedy(advice) if basis is None else replace(make_remedy(advice), basis=basis)
-    return finding.with_facts(replace(finding.facts, remedies=(*finding.facts.remedies, candidate)))
 
 
 def find_access(snapshot: Snapshot, cluster_name: str, kubeconfig: str | None) -> CommandAccess:
@@ -139,49 +123,6 @@ def find_access(snapshot: Snapshot, cluster_name: str, kubeconfig: str | None) -
     if cluster is None:
         return CommandAccess(cluster_name, None, kubeconfig)
     return CommandAccess(cluster.context or cluster_name, cluster.kubeconfig, kubeconfig)
-
-
-def extend_cause(finding: Finding, sentence: str, quotation: str = "") -> Finding:
-    """Return a copy of the finding with `sentence` appended to its cause.
-
-    `quotation` is the part of the sentence that is quoted from another program.
-    """
-    facts = finding.facts
-    problem = finding.facts.problem or finding.cause
-    facts = replace(
-        facts, quotation=f"{facts.quotation} {quotation}".strip(), problem=problem, details=(*facts.details, sentence)
-    )
-    return finding.model_copy(update={"cause": f"{end_sentence(finding.cause)} {sentence}"}).with_facts(facts)
-
-
-def name_node(finding: Finding, node: str) -> Finding:
-    """Prefix the cause of a finding about a pod with its ledger node's name, unless the cause already has it."""
-    facts = finding.facts
-    if facts.names_node:
-        return finding
-    facts = replace(facts, problem=facts.problem and f"{node}: {facts.problem}", names_node=True)
-    return finding.model_copy(update={"cause": f"{node}: {finding.cause}"}).with_facts(facts)
-
-
-def finish_finding(finding: Finding, access: CommandAccess | None = None, remedy: Remedy | None = None) -> Finding:
-    """Return the finding for output: with its best remedy, or else the given one, as text, and with secrets masked."""
-    remedy = remedy or finding.advice
-    command = remedy.command and remedy.command.bind(access)
-    facts = replace(finding.facts, remedies=(replace(remedy, command=command),))
-    text = remedy.render(access)
-    fields: dict[str, object] = {
-        "remedy": text,
-        "command": command and command.render(),
-        "effect": command and command.effect,
-    }
-    if may_contain_secret(" ".join((finding.cause, text, facts.quotation, *finding.evidence))):
-        evidence = tuple(map(mask_text, finding.evidence))
-        fields |= {"cause": mask_text(finding.cause), "remedy": mask_text(text), "evidence": evidence}
-        details = tuple(map(mask_text, facts.details))
-        facts = replace(facts, quotation=mask_text(facts.quotation), problem=mask_text(facts.problem), details=details)
-        if mask_text(remedy.text) != remedy.text:
-            facts = replace(facts, remedies=(replace(remedy, words=mask_text(text), command=command),))
-    return finding.model_copy(update=fields).with_facts(facts)
 
 
 def abbreviate(names: Sequence[str], most: int) -> str:

@@ -12,7 +12,7 @@ from dataclasses import replace
 from bevel_tui.diagnosis.finding import find_access
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
@@ -37,7 +37,7 @@ def build_unblocking_command(refusal: CheckResult) -> ShellCommand | None:
     return RESTORE_COMMAND if _needs_backup(refusal) else None
 
 
-def account_for_refusals(snapshot: Snapshot, finding: Finding, kubeconfig: str | None) -> Remedy:
+def account_for_refusals(snapshot: Snapshot, finding: FindingDraft, kubeconfig: str | None) -> Remedy:
     """Return a finding's remedy, with the step that has to come first if deploying its network would be refused.
 
     A command that deploys is replaced. Any other remedy gets a warning, because it may still lead to a deployment, for
@@ -75,7 +75,7 @@ def _name_first_step(refusal: CheckResult) -> str:
     return "restore the backup" if _needs_backup(refusal) else "resolve that"
 
 
-def _needs_warning(network: NetworkFacts, finding: Finding, refusals: list[CheckResult]) -> bool:
+def _needs_warning(network: NetworkFacts, finding: FindingDraft, refusals: list[CheckResult]) -> bool:
     """Return whether a finding concerns the network, and does not already say how to lift a refusal."""
     for refusal in refusals:
         is_restore = (finding.cluster, finding.advice.command) == (refusal.cluster, RESTORE_COMMAND)

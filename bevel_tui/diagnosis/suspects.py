@@ -11,12 +11,11 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods, find_pods_behind
 from bevel_tui.diagnosis.diagnose import find_problems
-from bevel_tui.diagnosis.finding import finish_finding
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_all_path_pods
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.reachability import find_lagging_nodes
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import Snapshot
 
@@ -30,7 +29,7 @@ class Suspects(NamedTuple):
     - `path_pods`: the pods on a ledger's broken path.
     """
 
-    findings: tuple[Finding, ...] = ()
+    findings: tuple[FindingDraft, ...] = ()
     namespaces: frozenset[str] = frozenset()
     pods: tuple[Pod, ...] = ()
     path_pods: tuple[PathPod, ...] = ()
@@ -39,9 +38,7 @@ class Suspects(NamedTuple):
 def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
     """Return the `Suspects` of each cluster that has problems."""
     graph = DependencyGraph(snapshot)
-    findings = [
-        finish_finding(one) for one in find_problems(snapshot) if one.code != "EXPOSED"
-    ]  # an exposure is not a failure
+    findings = [one for one in find_problems(snapshot) if one.code != "EXPOSED"]  # an exposure is not a failure
     pods = dict(pair for finding in findings for pair in find_involved_pods(graph, finding))
     pods.update(pair for finding in find_lagging_nodes(snapshot) for pair in find_pods_behind(graph, finding))
     findings_by_cluster = group_pairs((finding.cluster, finding) for finding in findings)
@@ -57,7 +54,7 @@ def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
     return suspects
 
 
-def _list_namespaces(snapshot: Snapshot, cluster: str, findings: list[Finding]) -> Iterator[str]:
+def _list_namespaces(snapshot: Snapshot, cluster: str, findings: list[FindingDraft]) -> Iterator[str]:
     """Yield the namespaces of the findings' objects, and of the ledger nodes behind their hosts."""
     yield from (finding.namespace for finding in findings if finding.namespace)
     for finding, endpoint in product(findings, snapshot.list_endpoints(cluster)):

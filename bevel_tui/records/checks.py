@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Literal, get_args
 
-from pydantic import BaseModel, ConfigDict
+from pydantic import BaseModel
 
+from bevel_tui.records.advised_record import AdvisedRecord
 from bevel_tui.records.trace import PathTrace
 
 CheckStatus = Literal["ok", "warning", "failed", "skipped"]
@@ -15,7 +16,7 @@ Category = Literal["gateway", "dns", "connection", "tls", "ledger", "objects", "
 CATEGORIES: tuple[Category, ...] = get_args(Category)
 
 
-class CheckResult(BaseModel):
+class CheckResult(AdvisedRecord, BaseModel):
     """The result of one check.
 
     - `id`: the kind of check, for example ``dns-address``. `category` groups related kinds of checks.
@@ -31,8 +32,6 @@ class CheckResult(BaseModel):
     - `trace`: for a failed request, the result of repeating it at each hop (docs/reference/reachability.md).
     - `checked_at`: when the check finished, in seconds since the epoch, or null if that was not recorded.
     """
-
-    model_config = ConfigDict(frozen=True, extra="forbid")
 
     id: str
     category: Category = "ledger"

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass
-from typing import Literal
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Literal, NamedTuple, TypeVar
 
 from pydantic import BaseModel, ConfigDict, PrivateAttr
 
-from bevel_tui.records.commands import CommandEffect, parse_command
-from bevel_tui.records.remedy import Remedy, choose_remedy
+from bevel_tui.records.advised_record import AdvisedRecord
+from bevel_tui.records.commands import CommandEffect
+from bevel_tui.records.remedy import Basis, Remedy, choose_remedy, make_remedy
 from bevel_tui.records.trace import HopOutcome, PathTrace
 
 Severity = Literal["error", "warning", "info"]
@@ -17,19 +18,13 @@ Severity = Literal["error", "warning", "info"]
 LogClaim = Literal["no-leader", "no-space", "unresolved-name", "wrong-certificate", "other-genesis"]
 
 
-@dataclass(frozen=True, slots=True, eq=False)
+@dataclass(frozen=True, slots=True)
 class Facts:
-    """The structured data behind a finding. Later stages must use these fields instead of parsing the finding's text.
+    """The structured data behind a finding. Later stages must use these fields instead of parsing the finding's text."""
 
-    Facts are not serialized. They are therefore ignored in comparisons, so that a finding that was saved and loaded
-    again still equals the original.
-    """
-
-    #: the candidate remedies; a finished finding has only the chosen one
-    remedies: tuple[Remedy, ...] = ()
     #: the output of other software that the cause is based on
     quotation: str = ""
-    #: if the cause has several parts: the first one, and the sentences that follow it
+    #: how short views show the cause, if not as it is: a main sentence, and the ones that follow it
     problem: str = ""
     details: tuple[str, ...] = ()
     #: whether the finding is about the log of a ready pod
@@ -57,14 +52,75 @@ class Facts:
     outcome: HopOutcome = "ok"
     http_status: int | None = None
 
-    def __eq__(self, other: object) -> bool:
-        return isinstance(other, Facts)
 
-    def __hash__(self) -> int:
-        return 0
+class Clue(NamedTuple):
+    """What a stage of the diagnosis has found out about a finding.
+
+    `sentence` follows the cause, and `quotation` is the part of it that another program wrote. `remedy` is a candidate,
+    with the strength `basis`. Omit `basis` for a remedy that extends the finding's own.
+    """
+
+    sentence: str = ""
+    remedy: str | Remedy = ""
+    basis: Basis | None = None
+    quotation: str = ""
+    evidence: tuple[str, ...] = ()
+    blames: tuple[str, ...] = ()
+    #: whether observed connections locate the fault, so that `sentence` is the cause and `evidence` comes first
+    is_cause: bool = False
 
 
-class Finding(BaseModel):
+@dataclass(frozen=True, slots=True)
+class FindingDraft:
+    """A `Finding` while the diagnosis runs. Its text is not masked, so only `finish_finding` may turn it into output."""
+
+    code: str
+    cluster: str
+    namespace: str | None
+    kind: str
+    name: str
+    sentences: tuple[str, ...]
+    remedies: tuple[Remedy, ...]
+    severity: Severity = "error"
+    evidence: tuple[str, ...] = ()
+    facts: Facts = Facts()
+    terminal: bool = False
+    blames: tuple[str, ...] = ()
+    caused_by: str | None = None
+    trace: PathTrace | None = None
+
+    @property
+    def id(self) -> str:
+        return _identify(self)
+
+    @property
+    def cause(self) -> str:
+        return " ".join((*map(end_sentence, self.sentences[:-1]), self.sentences[-1]))
+
+    @property
+    def advice(self) -> Remedy:
+        """The best candidate so far."""
+        return choose_remedy(self.remedies)
+
+    def add(self, clue: Clue | None) -> FindingDraft:
+        """Return the draft with a clue, if there is one."""
+        if clue is None:
+            return self
+        remedy = make_remedy(clue.remedy)
+        candidate = remedy if clue.basis is None else replace(remedy, basis=clue.basis)
+        remedies = (*self.remedies, candidate) if candidate else self.remedies
+        facts = replace(self.facts, quotation=f"{self.facts.quotation} {clue.quotation}".strip())
+        sentences = (*self.sentences, clue.sentence) if clue.sentence else self.sentences
+        evidence = self.evidence + clue.evidence
+        if clue.is_cause:
+            sentences = (clue.sentence,)
+            evidence = clue.evidence + self.evidence
+            facts = replace(facts, problem="", details=(), names_node=True)
+        blames = tuple(dict.fromkeys(self.blames + clue.blames))
+        return replace(self, sentences=sentences, remedies=remedies, facts=facts, evidence=evidence, blames=blames)
+
+
+class Finding(AdvisedRecord):
     """A diagnosed problem. If `terminal` is true, the problem cannot resolve on its own, so bevel-tui stops waiting.
 
     - `remedy`: how to fix the problem. `command`: the command that applies the remedy. `effect`: the command's effect
@@ -74,8 +130,6 @@ class Finding(BaseModel):
     - `trace`: the trace of the failed request that the finding is about, or that it explains.
     - The ``info`` severity indicates an expected wait. These findings are shown only as part of a chain of causes.
     """
-
-    model_config = ConfigDict(frozen=True, extra="forbid")
 
     code: str
     severity: Severity = "error"
@@ -97,14 +151,7 @@ class Finding(BaseModel):
     @property
     def facts(self) -> Facts:
         """The structured data behind the finding's text. Empty if the finding was read from a file."""
-        # pydantic's lookup of private attributes is slow, and a diagnosis reads the facts thousands of times
-        facts: Facts = (self.__pydantic_private__ or {})["_facts"]
-        return facts
-
-    @property
-    def advice(self) -> Remedy:
-        """The best remedy as a value. For a finding that was read from a file, it is parsed from the text."""
-        return choose_remedy(self.facts.remedies or [Remedy(self.remedy, parse_command(self.command))])
+        return self._facts
 
     def with_facts(self, facts: Facts) -> Finding:
         """Return a copy with these facts."""
@@ -115,12 +162,33 @@ class Finding(BaseModel):
     @property
     def id(self) -> str:
         """An identifier made of the code and the object, which is stable across snapshots."""
-        return "/".join((self.code, self.cluster, self.namespace or "", self.kind, self.name))
+        return _identify(self)
 
     @property
     def anchor(self) -> str:
         """The link to the documentation for the finding's code."""
         return f"docs/reference/diagnoses.md#{self.code.lower()}"
+
+
+AnyFinding = Finding | FindingDraft
+_Linked = TypeVar("_Linked", Finding, FindingDraft)
+
+
+def list_causes(finding: _Linked, by_id: Mapping[str, _Linked]) -> tuple[_Linked, ...]:
+    """Return the finding, followed by its chain of causes up to the root cause."""
+    causes = [finding]
+    while (key := causes[-1].caused_by) and key in by_id:
+        causes.append(by_id[key])
+    return tuple(causes)
+
+
+def _identify(finding: AnyFinding) -> str:
+    return "/".join((finding.code, finding.cluster, finding.namespace or "", finding.kind, finding.name))
+
+
+def end_sentence(text: str) -> str:
+    """Add a full stop to `text` unless it already ends with one, or with a question or exclamation mark."""
+    return text if text.endswith((".", "!", "?")) else f"{text.removesuffix(':')}."
 
 
 class Diagnosis(BaseModel):
@@ -144,11 +212,7 @@ class Diagnosis(BaseModel):
 
     def chain(self, finding: Finding) -> tuple[Finding, ...]:
         """Return the finding, followed by its chain of causes up to the root cause."""
-        by_id = {candidate.id: candidate for candidate in self.findings}
-        causes = [finding]
-        while causes[-1].caused_by is not None and causes[-1].caused_by in by_id:
-            causes.append(by_id[causes[-1].caused_by])
-        return tuple(causes)
+        return list_causes(finding, {candidate.id: candidate for candidate in self.findings})
 
     def tree(self) -> Iterator[tuple[int, Finding]]:
         """Yield (depth, finding) pairs in display order. Root causes have depth 0."""

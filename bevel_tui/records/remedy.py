@@ -43,12 +43,21 @@ class Remedy:
 
     @property
     def text(self) -> str:
-        return self.render(None)
+        return "".join(part if isinstance(part, str) else part.render() for part in self.parts)
 
-    def render(self, access: CommandAccess | None) -> str:
-        """Return the advice as text. Advice from a stored check can contain commands, which also get `access`."""
-        text = "".join(part if isinstance(part, str) else part.bind(access).render() for part in self.parts)
-        return use_kubeconfig(in_context(text, access.context), access.kubeconfig) if access else text
+    def render(self) -> tuple[str, str | None]:
+        """Return the public fields `remedy` and `command`."""
+        return self.text, self.command.render() if self.command else None
+
+    def bind(self, access: CommandAccess | None) -> Remedy:
+        """Return the remedy with all of its commands bound to a cluster."""
+        parts = tuple(part if isinstance(part, str) else part.bind(access) for part in self.parts)
+        if access:
+            parts = tuple(
+                use_kubeconfig(in_context(p, access.context), access.kubeconfig) if isinstance(p, str) else p
+                for p in parts
+            )
+        return replace(self, words=parts, command=self.command and self.command.bind(access))
 
     def fill(self, **values: object) -> Remedy:
         """Return the remedy with its placeholders filled in."""

@@ -9,7 +9,6 @@ from __future__ import annotations
 import shutil
 from dataclasses import replace
 
-from bevel_tui.diagnosis.finding import finish_finding
 from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
 from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_stopped
 from bevel_tui.diagnosis.rules.outages import OUTAGE, ROUNDS
@@ -36,10 +35,7 @@ def adapt_findings(diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: s
         remedy = None if has_helm else _advise_without_helm(finding, snapshot)
         advice = remedy or finding.advice
         command = use_own_preset(advice.command, snapshot, preset_option)
-        if command == finding.advice.command:
-            findings.append(finding)
-        else:
-            findings.append(finish_finding(finding, remedy=Remedy(remedy.text if remedy else finding.remedy, command)))
+        findings.append(finding if command == finding.advice.command else finding.with_advice(advice, command))
     return diagnosis.model_copy(update={"findings": tuple(findings)})
 
 

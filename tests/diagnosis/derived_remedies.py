@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.diagnosis.finding import ClusterItem, finish_finding
+from bevel_tui.diagnosis.finding import ClusterItem
+from bevel_tui.diagnosis.finish import finish_finding
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
-from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
+from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedy
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
@@ -31,4 +32,4 @@ def derive(
     releases = (ReleaseState("org", "node", 1, "deployed", network=network),) if network else ()
     cluster = ClusterSnapshot("east", NOW, held, {}, "east", releases=releases)
     finding = ClusterItem(cluster.cluster, kind, "org", name).report(code, cause, remedy, facts=Facts(quotation=cause))
-    return finish_finding(next(derive_remedies(cluster, [finding])))
+    return finish_finding(finding.add(derive_remedy(cluster, finding)))

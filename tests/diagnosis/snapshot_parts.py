@@ -5,6 +5,9 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from typing import Any
 
+from bevel_tui.diagnosis.finish import finish_finding
+from bevel_tui.diagnosis.rules.all_rules import collect_findings
+from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 NOW = 1_767_225_600.0
@@ -20,3 +23,8 @@ def cluster(name: str = "east", logs: dict[str, tuple[str, ...]] | None = None, 
 
 def meta(name: str, space: str = "org", **more: Any) -> dict[str, Any]:
     return {"name": name, "namespace": space, "uid": f"{space}/{name}", "creationTimestamp": at(900), **more}
+
+
+def apply_rules(snapshot: ClusterSnapshot, pending=frozenset()) -> tuple[Finding, ...]:
+    """Return the findings of the rules alone, without clues or links."""
+    return tuple(map(finish_finding, collect_findings(snapshot, pending)))

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.diagnosis.causes.root_causes import link_causes
-from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.diagnose import diagnose, find_problems
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import ProcessQueryResult
@@ -79,9 +79,9 @@ def test_besu_doubts_a_pool_that_empty_blocks_pass(waiting, in_block, answer):
 
 def test_a_broken_object_on_the_link_explains_its_failures():
     snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", "", write_simulations(0, 5))
-    failure = next(finding for finding in diagnose(snapshot).findings if finding.code == "LEDGER-REQUESTS")
-    service = failure.model_copy(update={"code": "SVC-SELECTOR", "kind": "Service", "name": "cc-assets"})
-    assert [root.code for root in link_causes(snapshot, [failure, service]).roots] == ["SVC-SELECTOR"]
+    failure = next(finding for finding in find_problems(snapshot) if finding.code == "LEDGER-REQUESTS")
+    service = replace(failure, code="SVC-SELECTOR", kind="Service", name="cc-assets")
+    assert [root.code for root in link_causes(snapshot, [failure, service]) if not root.caused_by] == ["SVC-SELECTOR"]
 
 
 @pytest.mark.parametrize(

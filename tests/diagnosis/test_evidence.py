@@ -12,7 +12,6 @@ import pytest
 from bevel_tui import api
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR
-from bevel_tui.diagnosis.rules.all_rules import apply_rules
 from bevel_tui.diagnosis.rules.not_yet_created import is_gone
 from bevel_tui.diagnosis.short_findings import list_new_evidence
 from bevel_tui.records.checks import CheckResult
@@ -30,6 +29,7 @@ from bevel_tui.records.snapshot_file import from_tree
 from tests.diagnosis.fixture_files import FIXTURES, read
 from tests.diagnosis.reported import NOW, crash, meta, pod
 from tests.diagnosis.reported.checks import failed_check
+from tests.diagnosis.snapshot_parts import apply_rules
 
 
 def load(name: str) -> Snapshot:

@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.causes.root_causes import link_causes
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.finding import ClusterItem
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.snapshot import (
     Access,
     ChangedObject,
@@ -165,7 +165,7 @@ def test_a_release_that_failed_points_at_its_hook() -> None:
     assert codes(Snapshot(NOW, (east,), (network,))) == [(0, "JOB-BACKOFF", "east"), (1, "HELM-FAILED", "east")]
 
 
-def _at(code: str, kind: str, name: str, *blames: str) -> Finding:
+def _at(code: str, kind: str, name: str, *blames: str) -> FindingDraft:
     return ClusterItem("east", kind, "org", name).report(code, "a", "b", blames=blames)
 
 
@@ -173,23 +173,23 @@ def test_problems_do_not_explain_each_other_in_a_circle() -> None:
     one = _at("POD-CRASH", "Pod", "a", "Pod/org/b")
     other = _at("POD-CRASH", "Pod", "b", "Pod/org/a")
     found = link_causes(Snapshot(NOW), [one, other])
-    assert len(found.roots) == 1 and len(found.findings) == 2
+    assert [finding.caused_by is None for finding in found] == [True, False]
 
 
 def test_another_image_is_reported_without_another_problem() -> None:
     changed = _at("CHANGED", "StatefulSet", "a")
-    image = changed.with_facts(Facts(is_image_changed=True))
-    assert [link_causes(Snapshot(NOW), [one]).findings != () for one in (changed, image)] == [False, True]
+    image = replace(changed, facts=Facts(is_image_changed=True))
+    assert [link_causes(Snapshot(NOW), [one]) != () for one in (changed, image)] == [False, True]
 
 
 def test_scaled_workload_with_other_changes_is_one_problem() -> None:
     found = link_causes(Snapshot(NOW), [_at("WL-ZERO", "StatefulSet", "a"), _at("CHANGED", "StatefulSet", "a")])
-    assert [finding.code for finding in found.roots] == ["CHANGED"]
+    assert [finding.code for finding in found if not finding.caused_by] == ["CHANGED"]
 
 
 def test_findings_of_one_object_are_ordered_by_depth() -> None:
     found = link_causes(Snapshot(NOW), [_at("POD-INIT", "Pod", "a"), _at("VLT-DENY", "Pod", "a")])
-    assert [(f.code, f.caused_by is None) for f in found.findings] == [("VLT-DENY", True), ("POD-INIT", False)]
+    assert [(f.code, f.caused_by is None) for f in found] == [("VLT-DENY", True), ("POD-INIT", False)]
 
 
 def test_names_below_one_domain_are_one_problem() -> None:

@@ -2,10 +2,10 @@
 
 import pytest
 
-from bevel_tui.diagnosis.rules.all_rules import apply_rules
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.collection import collect
 from tests.diagnosis.reported.fault import Recorded
+from tests.diagnosis.snapshot_parts import apply_rules
 
 LOGS = [
     "unable to parse static config: service '&Service{ObjectMeta:{gateway  org},Spec:ServiceSpec{Type:LoadBalancer,},}' "

@@ -7,7 +7,7 @@ from bevel_tui import api
 from bevel_tui.api.evidence import examine_clusters
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.survey.doctor import check_kubeconfigs
-from bevel_tui.diagnosis.finding import finish_finding
+from bevel_tui.diagnosis.finish import finish_finding
 from bevel_tui.diagnosis.preflight.access import RENEW_CERTIFICATE, TRUST_SERVER
 from bevel_tui.diagnosis.preflight.load_balancer import OMIT_GATEWAY
 from bevel_tui.diagnosis.rules.api_access import report_missing_access

@@ -6,9 +6,9 @@ the object's owner or Kubernetes node.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable
 
-from bevel_tui.diagnosis.finding import end_sentence, extend_cause, has_no_remedy, propose_remedy
+from bevel_tui.diagnosis.finding import has_no_remedy
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -20,9 +20,9 @@ from bevel_tui.diagnosis.object_fields import age, quote, workload_of
 from bevel_tui.diagnosis.relations.rollouts import REVISION
 from bevel_tui.diagnosis.rules.failing_containers import find_unusual_warning, has_killed_container
 from bevel_tui.diagnosis.rules.log_patterns import is_failed_connection
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Clue, FindingDraft, end_sentence
 from bevel_tui.records.objects import KubeEvent, KubeObject, Pod
-from bevel_tui.records.remedy import Basis, Explanation, Remedy
+from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: maximum age of events in seconds
@@ -48,17 +48,15 @@ _LONGEST_BACKOFF = 360.0
 _GENERATED_SUFFIX = LazyRegex(r"-[a-z0-9]{5}$")
 
 
-def add_circumstances(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
-    """Yield the findings with context added to their causes, and with remedies adjusted to that context."""
-    for finding in findings:
-        extended = finding
-        for find in _FINDERS.get(finding.kind, ()) if finding.severity != "info" else ():
-            circumstance = find(snapshot, extended)
-            if circumstance:
-                extended = extend_cause(extended, end_sentence(circumstance.cause))
-                if circumstance.remedy:
-                    extended = propose_remedy(extended, circumstance.remedy, Basis.RELATED)
-        yield extended
+def list_circumstance_finders(
+    finding: FindingDraft,
+) -> Iterable[Callable[[ClusterSnapshot, FindingDraft], Clue | None]]:
+    """Return the functions that may find context for a finding."""
+    return _FINDERS.get(finding.kind, ()) if finding.severity != "info" else ()
+
+
+def _describe(circumstance: str, remedy: str | Remedy = "") -> Clue:
+    return Clue(end_sentence(circumstance), remedy, Basis.RELATED)
 
 
 @cache_in_snapshot
@@ -86,7 +84,7 @@ def _index_removals(snapshot: ClusterSnapshot) -> dict[tuple[str, str | None, st
     return index
 
 
-def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Explanation | None:
+def _find_removals(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Describe any evictions of a Job's pods, or of earlier StatefulSet pods with the same name."""
     removals = _index_removals(snapshot).get((finding.kind, finding.namespace, finding.name))
     if not removals or finding.code == "POD-EVICT":
@@ -99,23 +97,21 @@ def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Explanation |
         sentence = f"{count} earlier pods were removed ({reason})"
     if removals[-1].reason == "Preempted":
         advice = "To keep the pod from being preempted, give it a higher PriorityClass."
-        return Explanation(sentence, finding.advice + f" {advice}")
+        return _describe(sentence, finding.advice + f" {advice}")
     if count == 1 or finding.code not in _UNFINISHED:
-        return Explanation(sentence)
+        return _describe(sentence)
     if removals[-1].type == "Warning":  # the kubelet's evictions cannot be prevented
-        return Explanation(
-            sentence, Remedy("Free up the resource named in the message, or raise the pod's request or limit for it.")
+        return _describe(
+            sentence, "Free up the resource named in the message, or raise the pod's request or limit for it."
         )
-    return Explanation(
+    return _describe(
         sentence,
-        Remedy(
-            "Exempt the pods from eviction so that they have time to start or finish (Karpenter: the "
-            "annotation karpenter.sh/do-not-disrupt; descheduler: evictableNamespaces; vertical autoscaler: updateMode Initial)."
-        ),
+        "Exempt the pods from eviction so that they have time to start or finish (Karpenter: the "
+        "annotation karpenter.sh/do-not-disrupt; descheduler: evictableNamespaces; vertical autoscaler: updateMode Initial).",
     )
 
 
-def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Explanation | None:
+def _find_newer_template(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Detect a failing pod that was created from an outdated template.
 
     This can last indefinitely, because Kubernetes does not replace a StatefulSet's pod while the pod is not ready
@@ -139,7 +135,7 @@ def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Explana
     else:
         cause = f"The pod still uses an outdated template of {kind} {workload_name}"
         step = "delete the pod"
-    return Explanation(cause, f"If the current template fixes the problem, {step}. Otherwise: " + finding.advice)
+    return _describe(cause, f"If the current template fixes the problem, {step}. Otherwise: " + finding.advice)
 
 
 def _has_earlier_revision(pod: Pod, stateful_set: KubeObject) -> bool:
@@ -147,28 +143,28 @@ def _has_earlier_revision(pod: Pod, stateful_set: KubeObject) -> bool:
     return len(revisions - {None}) == 2 and pod.name.rpartition("-")[2].isdigit()
 
 
-def _find_pod_warning(snapshot: ClusterSnapshot, finding: Finding) -> Explanation | None:
+def _find_pod_warning(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Find a warning event that may explain a pod's failed DNS lookups, failed connections or mount timeout."""
     is_unexplained_mount = finding.code == "MOUNT-FAIL" and has_no_remedy(finding)
     if not is_failed_connection(finding.code) and not is_unexplained_mount:
         return None
     warning = find_unusual_warning(snapshot, find_reporting_pod(snapshot, finding))
-    return Explanation(f"Kubernetes warns: {warning}", find_remedy(warning) or UNKNOWN_EVENT) if warning else None
+    return _describe(f"Kubernetes warns: {warning}", find_remedy(warning) or UNKNOWN_EVENT) if warning else None
 
 
-def _find_node_resolver(snapshot: ClusterSnapshot, finding: Finding) -> Explanation | None:
+def _find_node_resolver(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Detect a pod that tries to resolve a Service name through its Kubernetes node's DNS server."""
     lookup = find_failed_lookup(finding)
     is_service = lookup is not None and ".svc" in lookup.host
     if not is_service or find_reporting_pod(snapshot, finding).spec.text("dnsPolicy") != "Default":
         return None
-    return Explanation(
+    return _describe(
         "The pod uses its node's DNS server (because of hostNetwork or dnsPolicy), which cannot resolve Service names",
-        Remedy("Set dnsPolicy: ClusterFirstWithHostNet in the pod spec."),
+        "Set dnsPolicy: ClusterFirstWithHostNet in the pod spec.",
     )
 
 
-def _find_unresolved_service(snapshot: ClusterSnapshot, finding: Finding) -> Explanation | None:
+def _find_unresolved_service(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Detect a failed lookup of the fully qualified name of an existing Service.
 
     Only Services with a cluster IP are considered, because their DNS records depend neither on ready pods nor on an
@@ -181,15 +177,13 @@ def _find_unresolved_service(snapshot: ClusterSnapshot, finding: Finding) -> Exp
     is_new = age(snapshot, service.created_at) < _LONGEST_BACKOFF
     if is_new or service.type == "ExternalName" or _find_node_resolver(snapshot, finding):
         return None
-    return Explanation(
+    return _describe(
         f"Service {match['namespace']}/{match['service']} exists, so the pod's DNS server does not serve the cluster domain {match['domain']}",
-        Remedy(
-            "Check the domain and the DNS server against the pod's /etc/resolv.conf. If the cluster has a different domain, use that or omit the domain."
-        ),
+        "Check the domain and the DNS server against the pod's /etc/resolv.conf. If the cluster has a different domain, use that or omit the domain.",
     )
 
 
-def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Explanation | None:
+def _find_memory_shortage(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Find the node's out-of-memory event for a container that was killed without exceeding its own limit."""
     pod = find_reporting_pod(snapshot, finding)
     if finding.code not in {"POD-CRASH", "POD-INIT"} or not has_killed_container(pod):
@@ -197,17 +191,15 @@ def _find_memory_shortage(snapshot: ClusterSnapshot, finding: Finding) -> Explan
     node_name = pod.pod_spec.node_name
     for event in reversed(_list_events_of_kind(snapshot, "Node")):
         if event.reason in NODE_MEMORY and event.subject.name == node_name:
-            return Explanation(
+            return _describe(
                 f"Node {node_name} ran out of memory and killed a process ({_quote_event(event)})",
-                Remedy(
-                    "Compare the memory usage of the node's pods (kubectl top pods -A) with their requests and limits. Give this pod "
-                    "a request that covers its usage, and set limits on pods that use much more than they request."
-                ),
+                "Compare the memory usage of the node's pods (kubectl top pods -A) with their requests and limits. Give this pod "
+                "a request that covers its usage, and set limits on pods that use much more than they request.",
             )
     return None
 
 
-def _find_node_warning(snapshot: ClusterSnapshot, finding: Finding) -> Explanation | None:
+def _find_node_warning(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Find the latest unusual warning for a failing Kubernetes node.
 
     Events are matched by name, because the kubelet's events do not include the node's UID.
@@ -215,18 +207,18 @@ def _find_node_warning(snapshot: ClusterSnapshot, finding: Finding) -> Explanati
     for event in reversed(_list_events_of_kind(snapshot, "Node") if finding.code.startswith("NODE-") else ()):
         is_unusual = event.type == "Warning" and event.reason not in _HARMLESS_NODE_WARNINGS
         if is_unusual and event.subject.name == finding.name:
-            return Explanation(f"Node {finding.name} also reports {_quote_event(event)}")
+            return _describe(f"Node {finding.name} also reports {_quote_event(event)}")
     return None
 
 
-def _find_deactivation(snapshot: ClusterSnapshot, finding: Finding) -> Explanation | None:
+def _find_deactivation(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Find the KEDA ScaledObject that scaled a workload to zero and would do so again."""
     for event in _list_events_of_kind(snapshot, "ScaledObject") if finding.code == "WL-ZERO" else ():
         target = _DEACTIVATED.search(event.message)
         if target and (target["kind"], target["key"]) == (finding.kind, f"{finding.namespace}/{finding.name}"):
             scaler = f"ScaledObject {event.subject.name}"
             remedy = f"Set minReplicaCount to 1 in {scaler}, or delete it."
-            return Explanation(f"KEDA scaled it down because of {scaler}", Remedy(remedy))
+            return _describe(f"KEDA scaled it down because of {scaler}", remedy)
     return None
 
 

@@ -13,14 +13,14 @@ from bevel_tui.diagnosis.causes.server_lookup import (
 )
 from bevel_tui.diagnosis.finding import ClusterItem, locate
 from bevel_tui.diagnosis.rules.dependencies import ROUTES, DependencyGraph, locate_finding
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import Pod
 
 #: the kinds of objects between an address and its pods
 _PATH_KINDS = frozenset({"Host", "Ledger", "Service", *ROUTES})
 
 
-def find_involved_pods(graph: DependencyGraph, finding: Finding) -> Iterator[tuple[ClusterItem, Pod]]:
+def find_involved_pods(graph: DependencyGraph, finding: FindingDraft) -> Iterator[tuple[ClusterItem, Pod]]:
     """Yield the running pods whose logs may explain a problem.
 
     These are the pods behind a failing address or ledger node, and the servers that a failing client connects to.
@@ -36,7 +36,7 @@ def find_involved_pods(graph: DependencyGraph, finding: Finding) -> Iterator[tup
     yield from ((locate(cluster, "Pod", pod), pod) for pod in pods)
 
 
-def find_pods_behind(graph: DependencyGraph, finding: Finding) -> Iterator[tuple[ClusterItem, Pod]]:
+def find_pods_behind(graph: DependencyGraph, finding: FindingDraft) -> Iterator[tuple[ClusterItem, Pod]]:
     """Yield the pods that serve an address or run a ledger node, without following links to other ledger nodes."""
     queue = deque([locate_finding(finding)])
     visited = set(queue)

@@ -25,34 +25,34 @@ from bevel_tui.diagnosis.rules.manual_changes import list_suspects
 from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
 from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import AnyFinding, FindingDraft
 from bevel_tui.records.snapshot import NetworkFacts
 
 #: maximum number of dependency hops from a workload to its problem: ReplicaSet, pod, Kubernetes node
 _MAX_HOPS = 3
 
 
-def belongs_to(network: NetworkFacts, finding: Finding) -> bool:
+def belongs_to(network: NetworkFacts, finding: AnyFinding) -> bool:
     """Return whether a finding concerns a network's namespaces or the shared components of its clusters."""
     is_shared = finding.namespace in {None, "kube-system"} and finding.cluster in network.clusters
     return is_shared or finding.namespace in network.namespaces.get(finding.cluster, ())
 
 
-def is_lost_contact(finding: Finding) -> bool:
+def is_lost_contact(finding: FindingDraft) -> bool:
     """Return whether a finding only shows that a running node has lost contact with the other nodes."""
     is_from_running_node = finding.kind == "Ledger" or finding.facts.is_from_ready_pod
     return is_from_running_node and (finding.code in list_codes("lost-contact") or finding.code.endswith("-LEADER"))
 
 
-def is_symptom(finding: Finding) -> bool:
+def is_symptom(finding: FindingDraft) -> bool:
     """Return whether a finding identifies a broken link but not its cause."""
     return finding.code in list_codes("symptom") or is_timed_out(finding) or is_pod_unreachable_from_gateway(finding)
 
 
-def list_ledger_causes(graph: DependencyGraph, findings: Mapping[str, Finding]) -> list[LedgerCauses]:
+def list_ledger_causes(graph: DependencyGraph, findings: Mapping[str, FindingDraft]) -> list[LedgerCauses]:
     """Return a `LedgerCauses` for each network. `findings` is keyed by ID and must already be linked to causes."""
 
-    def find_root(finding: Finding) -> Finding:
+    def find_root(finding: FindingDraft) -> FindingDraft:
         cause = findings.get(finding.caused_by or "")
         return find_root(cause) if cause else finding
 
@@ -69,8 +69,8 @@ class LedgerCauses:
         self,
         graph: DependencyGraph,
         network: NetworkFacts,
-        findings: Mapping[str, Finding],
-        find_root: Callable[[Finding], Finding],
+        findings: Mapping[str, FindingDraft],
+        find_root: Callable[[FindingDraft], FindingDraft],
     ) -> None:
         self.network = network
         self.health = evaluate_health(graph.snapshot, network)
@@ -81,7 +81,7 @@ class LedgerCauses:
         self.pods = list_path_pods(graph.snapshot, self.health)
         self._needed_nodes = [state for state in self.health.nodes if state not in self.health.tolerated]
 
-    def list_path_causes(self, reported: Sequence[Finding]) -> list[Finding]:
+    def list_path_causes(self, reported: Sequence[FindingDraft]) -> list[FindingDraft]:
         """Return the root causes on the broken path in search order, or an empty list if the ledger is not impaired."""
         outages = (f for f in reported if f.code in list_codes("network-wide") and f.name == self.network.name)
         on_path = list(outages)
@@ -93,7 +93,7 @@ class LedgerCauses:
             on_path += by_subject.get(item, ())
         return list({root.id: root for root in map(self._find_root, on_path)}.values())
 
-    def is_unknown_log(self, finding: Finding) -> bool:
+    def is_unknown_log(self, finding: FindingDraft) -> bool:
         """Return whether a finding merely quotes an unrecognized log line from one of the ledger's running pods.
 
         Such a line is not accepted as the cause of a broken path, nor as a fault in a ledger that passes every test.
@@ -103,14 +103,14 @@ class LedgerCauses:
             return False
         return self.health.is_impaired or self._is_proven_healthy(finding)
 
-    def _is_proven_healthy(self, log: Finding) -> bool:
+    def _is_proven_healthy(self, log: FindingDraft) -> bool:
         """Return whether the ledger works, no check has failed, and the node that logged an error is responding."""
         has_failed_check = any(check.status == "failed" for check in self._graph.snapshot.checks)
         responding = {(state.node.namespace, state.pod) for state in self.health.nodes if state.has_answered}
         is_working = self.health.answer == "yes" and not self.health.reason
         return is_working and not has_failed_check and (log.namespace, log.name) in responding
 
-    def list_affected_pods(self, symptom: Finding) -> list[PathPod]:
+    def list_affected_pods(self, symptom: FindingDraft) -> list[PathPod]:
         """Return the pods on the part of the path that a symptom affects."""
         if symptom.kind == "Pod":
             return [one for one in self.pods if one.item == locate_finding(symptom)]
@@ -120,7 +120,7 @@ class LedgerCauses:
         gateways = [one for one in self.pods if one.state is None and one.cluster.cluster == symptom.cluster]
         return [one for one in self.pods if one.state in ends] + (gateways if symptom.kind == "Host" else [])
 
-    def list_shortages(self, symptom: Finding) -> Iterator[Finding]:
+    def list_shortages(self, symptom: FindingDraft) -> Iterator[FindingDraft]:
         """Yield the exhausted resource limits and busy machines that explain a symptom.
 
         Nodes that are still starting are skipped, because high usage is normal for them. Busy machines are common and
@@ -150,11 +150,11 @@ class LedgerCauses:
         states = (state for state in self.health.nodes if state.cluster == cluster.cluster and state.has_answered)
         return any(pod.pod_spec.node_name == machine for state in states for pod in list_node_pods(cluster, state))
 
-    def find_outage(self, *codes: str) -> Finding | None:
+    def find_outage(self, *codes: str) -> FindingDraft | None:
         """Return the network-wide finding with one of the given codes, if there is one."""
         return next((f for f in self._findings.values() if f.code in codes and f.name == self.network.name), None)
 
-    def list_changes(self, finding: Finding) -> Iterator[Finding]:
+    def list_changes(self, finding: FindingDraft) -> Iterator[FindingDraft]:
         """Yield the manual changes that may have broken the link that a finding describes.
 
         Nothing is yielded if another link, closer to the ledger, is broken too.
@@ -171,7 +171,7 @@ class LedgerCauses:
             elif broken.link != "blocks" or not self.is_interrupted:
                 yield from self._list_suspects([broken.state, *broken.far_ends], broken.far_ends)
 
-    def _list_described_links(self, finding: Finding) -> list[BrokenLink]:
+    def _list_described_links(self, finding: FindingDraft) -> list[BrokenLink]:
         described = (broken for broken in self.health.broken_links if _describes(finding, broken))
         return [alike for broken in described for alike in self.health.list_similar_links(broken)]
 
@@ -179,11 +179,11 @@ class LedgerCauses:
         sources = {source for source, _ in (*self.health.cuts, *self.health.unreached)}
         return [state for state in self._needed_nodes if {state.cluster, state.node.organization} & sources]
 
-    def list_errors(self, findings: Iterable[Finding]) -> list[Finding]:
+    def list_errors(self, findings: Iterable[FindingDraft]) -> list[FindingDraft]:
         """Return the error-level findings that belong to this network."""
         return [finding for finding in findings if finding.severity == "error" and belongs_to(self.network, finding)]
 
-    def list_link_problems(self, finding: Finding) -> Iterator[Finding]:
+    def list_link_problems(self, finding: FindingDraft) -> Iterator[FindingDraft]:
         """Yield the errors of objects that lie between the two ends of the link that a finding describes."""
         errors = self.list_errors(self._findings.values())
         for broken in self._list_described_links(finding):
@@ -197,7 +197,7 @@ class LedgerCauses:
         steps = [step for step in self.network.steps if step.id in node_ids]
         return [parse_key(step.cluster, key) for step in steps for key in step.renders if not key.startswith("Job/")]
 
-    def _list_suspects(self, nodes: Sequence[NodeState], destinations: Sequence[NodeState]) -> list[Finding]:
+    def _list_suspects(self, nodes: Sequence[NodeState], destinations: Sequence[NodeState]) -> list[FindingDraft]:
         """Return the manual changes to `nodes` themselves, and to the network paths to `destinations`."""
         ids = []
         for state in nodes:
@@ -206,7 +206,7 @@ class LedgerCauses:
             ids += list_suspects(self._graph.snapshot, state.cluster, state.node.namespace, state.node.release, "way")
         return [self._findings[key] for key in ids if key in self._findings]
 
-    def find_unreached_pod(self, failure: Finding) -> Finding | None:
+    def find_unreached_pod(self, failure: FindingDraft) -> FindingDraft | None:
         """For a failed host, return the finding that the gateway cannot reach the host's node.
 
         Such a finding exists only if the node itself is responding. Return None if there is none.
@@ -218,7 +218,7 @@ class LedgerCauses:
                 return next((finding for finding in unreached if locate_finding(finding) == place), None)
         return None
 
-    def list_outage_causes(self, outage: Finding, reported: Sequence[Finding]) -> Iterator[Finding]:
+    def list_outage_causes(self, outage: FindingDraft, reported: Sequence[FindingDraft]) -> Iterator[FindingDraft]:
         """Yield the possible root causes of a network-wide finding, from `reported` and from the manual changes."""
         tolerated = {name for state in self.health.tolerated for name in state.hosts}
         own = [error for error in self.list_errors(reported) if error.name not in tolerated]
@@ -242,7 +242,7 @@ class LedgerCauses:
             yield rounds
         yield from (*obstacles, *self.list_changes(outage))
 
-    def explains_halt(self, root: Finding) -> bool:
+    def explains_halt(self, root: FindingDraft) -> bool:
         """Return whether a finding gives a real reason why block production stopped, such as a rejected block.
 
         Validators that are merely waiting for each other do not count as a reason.
@@ -254,7 +254,7 @@ class LedgerCauses:
             return (root.cluster, root.namespace, root.name) in validators and any(map(is_error, root.evidence))
         return not is_lost_contact(root)
 
-    def find_link_cause(self, broken: BrokenLink, reported: Sequence[Finding]) -> Finding | None:
+    def find_link_cause(self, broken: BrokenLink, reported: Sequence[FindingDraft]) -> FindingDraft | None:
         """Return the root cause of a broken link, or None if there are only secondary errors or normal waits."""
         candidates = [finding for finding in reported if _describes(finding, broken)]
         if broken.link in {"pod", "program", "blocks"}:
@@ -267,13 +267,13 @@ class LedgerCauses:
         roots = map(self._find_root, causes)
         return next((root for root in roots if not is_lost_contact(root)), None)
 
-    def list_startup_blockers(self, failure: Finding) -> Iterator[Finding]:
+    def list_startup_blockers(self, failure: FindingDraft) -> Iterator[FindingDraft]:
         """Yield the cluster-wide problems that keep the node behind a failed host from becoming ready."""
         for state in self.health.nodes if failure.kind == "Host" else ():
             if failure.name.partition(":")[0] in state.hosts:
                 yield from self._list_dns_outages(state)
 
-    def _list_dns_outages(self, state: NodeState) -> Iterator[Finding]:
+    def _list_dns_outages(self, state: NodeState) -> Iterator[FindingDraft]:
         """If a node is down, yield the DNS outages in its cluster.
 
         These can keep the node from starting, because it looks up its peers at startup.
@@ -282,16 +282,16 @@ class LedgerCauses:
             if (finding.code, finding.cluster, finding.severity) == ("CLUSTER-DNS", state.cluster, "error"):
                 yield finding
 
-    def find_link_symptom(self, reported: Sequence[Finding]) -> Finding | None:
+    def find_link_symptom(self, reported: Sequence[FindingDraft]) -> FindingDraft | None:
         """Find the finding about the first broken link and return its root cause, even if that is a secondary error."""
         described = (f for broken in sort_links(self.health) for f in reported if _describes(f, broken))
         return next(map(self._find_root, described), None)
 
-    def _list_blamed(self, findings: Sequence[Finding], dependencies: list[ClusterItem]) -> list[Finding]:
+    def _list_blamed(self, findings: Sequence[FindingDraft], dependencies: list[ClusterItem]) -> list[FindingDraft]:
         """Return the findings about the given workloads and their dependencies, closest first."""
         for _ in range(_MAX_HOPS):
             dependencies = list(dict.fromkeys(chain(dependencies, *map(self._graph.of, dependencies))))
-        by_subject: dict[ClusterItem, Finding] = {}
+        by_subject: dict[ClusterItem, FindingDraft] = {}
         for finding in findings:
             for node in list_blamed_nodes(finding):
                 by_subject.setdefault(node, finding)
@@ -300,7 +300,7 @@ class LedgerCauses:
         objects = (one for one in dependencies if one.kind not in {"Cluster", "Namespace"})
         return [by_subject[one] for one in objects if one in by_subject]
 
-    def _list_obstacles(self, errors: Sequence[Finding], states: Sequence[NodeState]) -> Iterator[Finding]:
+    def _list_obstacles(self, errors: Sequence[FindingDraft], states: Sequence[NodeState]) -> Iterator[FindingDraft]:
         """Yield the errors on the path to the given nodes.
 
         During a partition, only the affected clusters are searched.
@@ -321,7 +321,7 @@ class LedgerCauses:
                 yield error
 
 
-def _describes(finding: Finding, broken: BrokenLink) -> bool:
+def _describes(finding: FindingDraft, broken: BrokenLink) -> bool:
     """Return whether a finding is about a broken link.
 
     If a check detected the fault, the finding must be about that check. Otherwise, it must be about the link's node.

@@ -10,7 +10,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import filterfalse
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.finding import extend_cause
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, LOST_BACKEND
@@ -31,7 +30,7 @@ from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.failed_checks import is_unreached_backend
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Clue, FindingDraft
 from bevel_tui.records.snapshot import Snapshot
 
 #: maximum number of other pods that a finding quotes
@@ -48,7 +47,7 @@ _EXPLAINING_LOGS: dict[str, LazyRegex | None] = {
 }
 
 
-def is_noise_for(graph: DependencyGraph, candidate: Finding, problem: Finding) -> bool:
+def is_noise_for(graph: DependencyGraph, candidate: FindingDraft, problem: FindingDraft) -> bool:
     """Return whether `candidate` is a log finding that is irrelevant to `problem`."""
     if candidate.code != "POD-LOG":
         return False
@@ -62,7 +61,7 @@ def is_noise_for(graph: DependencyGraph, candidate: Finding, problem: Finding) -
     return not is_own_log and _is_startup_noise(graph.snapshot, candidate)
 
 
-def _is_startup_noise(snapshot: Snapshot, finding: Finding) -> bool:
+def _is_startup_noise(snapshot: Snapshot, finding: FindingDraft) -> bool:
     """Return whether a running pod's log has only the kind of warnings that are normal at startup.
 
     These are warnings that occurred once or have stopped, and that do not mention any of a network's objects.
@@ -84,7 +83,7 @@ def _is_one_off_warning(line: str) -> bool:
     return is_single_warning(line)
 
 
-def _is_contradicted(graph: DependencyGraph, log: Finding, failure: Finding) -> bool:
+def _is_contradicted(graph: DependencyGraph, log: FindingDraft, failure: FindingDraft) -> bool:
     """Return whether the way in which a check failed rules out a log as the cause.
 
     This is the case if the log is unrelated to the check's error code, if the check's request never got as far as the
@@ -101,14 +100,14 @@ def _is_contradicted(graph: DependencyGraph, log: Finding, failure: Finding) -> 
     return failure.code == "NET-CLOSED" and (graph.is_ledger_pod(locate_finding(log)) or is_about_lost_backend(log))
 
 
-def is_about_lost_backend(finding: Finding) -> bool:
+def is_about_lost_backend(finding: FindingDraft) -> bool:
     """Return whether a finding quotes a gateway's report that a backend is not responding."""
     return finding.code == "POD-LOG" and LOST_BACKEND.search(find_main_error(finding.evidence)) is not None
 
 
 def add_other_logs(
-    graph: DependencyGraph, findings: Sequence[Finding], unreported_logs: Iterable[Finding]
-) -> Iterator[Finding]:
+    graph: DependencyGraph, findings: Sequence[FindingDraft], unreported_logs: Iterable[FindingDraft]
+) -> Iterator[FindingDraft]:
     """Yield the findings, with the errors from `unreported_logs` (POD-LOG) added.
 
     In each cluster, the errors are added to the first root cause that is a log or a failed check.
@@ -122,7 +121,9 @@ def add_other_logs(
         yield _quote_logs(graph, finding, logs, findings) if logs else finding
 
 
-def _quote_logs(graph: DependencyGraph, root: Finding, logs: list[Finding], findings: Sequence[Finding]) -> Finding:
+def _quote_logs(
+    graph: DependencyGraph, root: FindingDraft, logs: list[FindingDraft], findings: Sequence[FindingDraft]
+) -> FindingDraft:
     problems = [finding for finding in findings if root.id in {finding.id, finding.caused_by}]
     quoted_pods = 0
     for log in logs:
@@ -130,6 +131,6 @@ def _quote_logs(graph: DependencyGraph, root: Finding, logs: list[Finding], find
             continue
         error = quote(find_main_error(list(filterfalse(is_below_warning, log.evidence))))
         if error and quoted_pods < _MAX_QUOTED_PODS and not is_repeated_in(split_count(error)[0], root.facts.quotation):
-            root = extend_cause(root, f"Pod {log.name} also reports: {error}", error)
+            root = root.add(Clue(f"Pod {log.name} also reports: {error}", quotation=error))
             quoted_pods += 1
     return root

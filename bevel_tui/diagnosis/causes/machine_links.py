@@ -3,51 +3,46 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 
-from bevel_tui.diagnosis.finding import extend_cause, propose_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.health.observations import list_recent_lines
 from bevel_tui.diagnosis.messages.failed_connections import FAILED_DIAL
 from bevel_tui.diagnosis.object_fields import find_service, find_service_pods, is_external, quote
 from bevel_tui.reachability.trace.elimination import ConnectionFault
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Clue, FindingDraft
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.enumerations import join_names
 
 
-def name_machines(finding: Finding, client: PathPod) -> Finding | None:
-    """Rewrite a finding about a timeout between `client` and ready pods in its cluster. Otherwise, return None."""
+def name_machines(finding: FindingDraft, client: PathPod) -> Clue | None:
+    """Locate a timeout between `client` and ready pods in its cluster. Otherwise, return None."""
     errors = [(finding.facts.quotation, 0.0)]
     if finding.code == "LEDGER-REQUESTS":  # counters show that requests fail, but only the log shows why
         errors += list_recent_lines(client.cluster, client.pod.namespace, client.pod.name)
     return next(filter(None, (_explain_error(finding, client, error, age) for error, age in errors)), None)
 
 
-def explain_hairpin(outage: Finding, faults: Sequence[ConnectionFault]) -> Finding:
-    """Add to an outage that pods time out only at their own cluster's public address, if their logs show that."""
+def explain_hairpin(outage: FindingDraft, faults: Sequence[ConnectionFault]) -> Clue | None:
+    """Report that pods time out only at their own cluster's public address, if their logs show that."""
     lost = [
         one.failure
         for one in faults
         if one.suspects == ("link",) and one.failure.address and one.failure.outcome != "refused"
     ]
     if not lost or any(one.origin != one.cluster for one in lost):
-        return outage
+        return None
     cluster, address = min((one.cluster, f"{one.address}:{one.port}") for one in lost)
-    outage = extend_cause(
-        outage, f"Pods in {cluster} time out at their own gateway's address {address}, which this machine can reach."
-    )
-    return propose_remedy(
-        outage,
+    return Clue(
+        f"Pods in {cluster} time out at their own gateway's address {address}, which this machine can reach.",
         "Check that the router or load balancer allows hairpin connections (NAT loopback). " + outage.advice,
         Basis.TRACE,
     )
 
 
-def _explain_error(finding: Finding, client: PathPod, error: str, age: float) -> Finding | None:
+def _explain_error(finding: FindingDraft, client: PathPod, error: str, age: float) -> Clue | None:
     lost = FAILED_DIAL.search(error)
     if lost is None or lost["refused"] or not client.pod.is_ready:
         return None
@@ -81,10 +76,8 @@ def _explain_error(finding: Finding, client: PathPod, error: str, age: float) ->
         remedy = f"`bevel-tui check` shows whether CoreDNS can reach its upstream name servers. If it can: {remedy}"
     else:
         remedy += " Also check the server's port and TLS settings."
-    revised = finding.model_copy(update={"cause": cause, "evidence": (quote(lost[0]), *finding.evidence)})
-    revised = revised.with_facts(replace(finding.facts, problem="", details=(), names_node=True))
     command = kubectl(servers[0].namespace, "get pods,networkpolicies -o wide")
-    return propose_remedy(revised, Remedy(remedy, command), Basis.TRACE)
+    return Clue(cause, Remedy(remedy, command), Basis.TRACE, evidence=(quote(lost[0]),), is_cause=True)
 
 
 def _list_pods_at(cluster: ClusterSnapshot, host: str, own_namespace: str | None) -> list[Pod]:

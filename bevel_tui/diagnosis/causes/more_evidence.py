@@ -15,7 +15,7 @@ from bevel_tui.diagnosis.messages.log_topics import is_about_other_namespace
 from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
 from bevel_tui.diagnosis.object_fields import quote, read_logs, read_scope_settings, workload_of
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Clue, FindingDraft
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
@@ -29,23 +29,23 @@ _MAX_LINES = 3
 _WITHOUT_REASON = frozenset({"CHANGED", "SHARED"})
 
 
-def add_evidence(snapshot: Snapshot, findings: Sequence[Finding]) -> Iterator[Finding]:
+def add_evidence(snapshot: Snapshot, findings: Sequence[FindingDraft]) -> Iterator[FindingDraft]:
     """Yield the findings, adding evidence to the first few root causes that have no reason or no remedy."""
     graph = DependencyGraph(snapshot)
     unexplained_roots = {root.id for root in islice(filter(_is_unexplained_root, findings), _MAX_ROOTS)}
     for finding in findings:
         consequences = islice((each for each in findings if each.caused_by == finding.id), _MAX_CONSEQUENCES)
         lines = _collect_lines(graph, (finding, *consequences)) if finding.id in unexplained_roots else ()
-        yield finding.model_copy(update={"evidence": (*finding.evidence, *lines)})
+        yield finding.add(Clue(evidence=tuple(lines)))
 
 
-def _is_unexplained_root(finding: Finding) -> bool:
+def _is_unexplained_root(finding: FindingDraft) -> bool:
     # a check only detects a symptom, so its remedy is generic
     is_symptom = bool(finding.facts.check_code) and finding.kind in {"Host", "Ledger"}
     return finding.caused_by is None and (has_no_remedy(finding) or finding.code in _WITHOUT_REASON or is_symptom)
 
 
-def _collect_lines(graph: DependencyGraph, problems: Sequence[Finding]) -> Iterator[str]:
+def _collect_lines(graph: DependencyGraph, problems: Sequence[FindingDraft]) -> Iterator[str]:
     """Yield the settings of the pods involved in `problems`, and their log lines that are not quoted yet.
 
     `problems` is a root cause followed by its consequences.
@@ -62,7 +62,7 @@ def _collect_lines(graph: DependencyGraph, problems: Sequence[Finding]) -> Itera
             return
 
 
-def _list_pods(graph: DependencyGraph, problems: Sequence[Finding]) -> Iterator[tuple[ClusterSnapshot, Pod, bool]]:
+def _list_pods(graph: DependencyGraph, problems: Sequence[FindingDraft]) -> Iterator[tuple[ClusterSnapshot, Pod, bool]]:
     """Yield (cluster, pod, is_own) once for each pod involved.
 
     `is_own` is true if a problem is about the pod itself.

@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.object_fields import age, list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.records.checks import split_target
-from bevel_tui.records.findings import Finding, LogClaim
+from bevel_tui.records.findings import FindingDraft, LogClaim
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
@@ -95,7 +95,7 @@ class _RecognizedLine(NamedTuple):
 
     snapshot: Snapshot
     cluster: ClusterSnapshot
-    finding: Finding
+    finding: FindingDraft
     age: float | None
 
     @property
@@ -110,7 +110,7 @@ class _RecognizedLine(NamedTuple):
         return {result.status for result in results} == {"ok"}
 
 
-def is_contradicted(snapshot: Snapshot, finding: Finding) -> bool:
+def is_contradicted(snapshot: Snapshot, finding: FindingDraft) -> bool:
     """Return whether a finding is based on a recognized log line that a current measurement contradicts."""
     cluster = snapshot.cluster(finding.cluster)
     claim = finding.facts.claim

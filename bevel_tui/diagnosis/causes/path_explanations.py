@@ -11,14 +11,13 @@ from dataclasses import replace
 from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, is_symptom, list_ledger_causes
 from bevel_tui.diagnosis.causes.machine_links import explain_hairpin, name_machines
 from bevel_tui.diagnosis.causes.root_causes import order_findings
-from bevel_tui.diagnosis.finding import extend_cause, name_node, propose_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.remedies.resync_remedies import advise_on_corrupt_data
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.diagnosis.rules.shortages import find_machine, is_machine_busy, list_limit_shares, list_volumes
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Clue, FindingDraft, list_causes
 from bevel_tui.records.remedy import Basis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
@@ -28,7 +27,9 @@ _QUOTED_LOGS = 4
 _SUGGEST_TRACE = " To find out whether the load balancer, kube-proxy or the gateway is at fault, run `bevel-tui check`."
 
 
-def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: Sequence[Finding]) -> list[Finding]:
+def explain_paths(
+    snapshot: Snapshot, findings: Sequence[FindingDraft], candidates: Sequence[FindingDraft]
+) -> list[FindingDraft]:
     """Return the findings, with detail added to the root causes on broken paths.
 
     Findings in `candidates` that quote unrecognized log lines are added as evidence to each network's first broken link
@@ -42,11 +43,11 @@ def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: S
         lost_connections = []
         for root in roots:
             located = _locate_lost_connection(ledger, root)
-            explained = located or _add_node_facts(ledger, root)
+            explained = root.add(located) if located else _add_node_facts(ledger, root)
             if root.code == OUTAGE:
-                explained = explain_hairpin(explained, ledger.health.faults)
+                explained = explained.add(explain_hairpin(explained, ledger.health.faults))
             if is_symptom(root) and not located and not (root.trace and root.trace.cause):
-                explained = _quote_logs(_add_exclusions(ledger, explained), ledger, logs)
+                explained = explained.add(_list_exclusions(ledger, explained)).add(_quote_logs(ledger, logs))
                 logs = []
             by_id[root.id] = explained
             if located:
@@ -54,24 +55,22 @@ def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: S
         for root in roots if lost_connections else ():
             if root.code == "LEDGER-REQUESTS":  # the lost connection confirms it, and explains it at other nodes
                 cause = None if root.id in lost_connections else lost_connections[0]
-                by_id[root.id] = by_id[root.id].model_copy(update={"severity": "error", "caused_by": cause})
+                by_id[root.id] = replace(by_id[root.id], severity="error", caused_by=cause)
                 needs_sorting = True
     _copy_traces_to_roots(by_id)
     return list(order_findings(DependencyGraph(snapshot), by_id) if needs_sorting else by_id.values())
 
 
-def _copy_traces_to_roots(by_id: dict[str, Finding]) -> None:
+def _copy_traces_to_roots(by_id: dict[str, FindingDraft]) -> None:
     """Give each root cause the trace of its first consequence, because short views show only the roots."""
     for finding in [one for one in by_id.values() if one.trace is not None]:
-        root = finding
-        while root.caused_by in by_id:
-            root = by_id[root.caused_by]
+        root = list_causes(finding, by_id)[-1]
         if root.trace is None and finding.trace is not None:
             hops_only = replace(finding.trace, cause="")  # the root has a cause of its own
-            by_id[root.id] = root.model_copy(update={"trace": hops_only})
+            by_id[root.id] = replace(root, trace=hops_only)
 
 
-def _locate_lost_connection(ledger: LedgerCauses, root: Finding) -> Finding | None:
+def _locate_lost_connection(ledger: LedgerCauses, root: FindingDraft) -> Clue | None:
     for client in ledger.pods:
         name = client.state.node.release if client.state and root.kind == "Ledger" else client.pod.name
         if (root.cluster, root.namespace, root.name) == (client.cluster.cluster, client.pod.namespace, name):
@@ -79,7 +78,7 @@ def _locate_lost_connection(ledger: LedgerCauses, root: Finding) -> Finding | No
     return None
 
 
-def _add_node_facts(ledger: LedgerCauses, root: Finding) -> Finding:
+def _add_node_facts(ledger: LedgerCauses, root: FindingDraft) -> FindingDraft:
     """Add the ledger node's name to a finding, along with any advice that depends on the other nodes.
 
     The rules that diagnose pods have neither piece of information.
@@ -88,16 +87,19 @@ def _add_node_facts(ledger: LedgerCauses, root: Finding) -> Finding:
     if path_pod is None or path_pod.state is None:
         return root
     if root.advice.includes(load_advice("corrupt-database")):
-        root = propose_remedy(
-            root, advise_on_corrupt_data(ledger.network, ledger.health, path_pod, path_pod.state), Basis.RELATED
-        )
-    return name_node(root, path_pod.name)
+        remedy = advise_on_corrupt_data(ledger.network, ledger.health, path_pod, path_pod.state)
+        root = root.add(Clue(remedy=remedy, basis=Basis.RELATED))
+    if root.facts.names_node:
+        return root
+    prefix = f"{path_pod.name}: "
+    facts = replace(root.facts, problem=root.facts.problem and prefix + root.facts.problem, names_node=True)
+    return replace(root, sentences=(prefix + root.sentences[0], *root.sentences[1:]), facts=facts)
 
 
-def _add_exclusions(ledger: LedgerCauses, symptom: Finding) -> Finding:
+def _list_exclusions(ledger: LedgerCauses, symptom: FindingDraft) -> Clue | None:
     pods = [one for one in ledger.list_affected_pods(symptom) if one.pod.phase == "Running"]
     if not pods:
-        return symptom
+        return None
     outcomes = dict(_examine_pods(pods))
     ruled_out = [suspect for suspect, is_fine in outcomes.items() if is_fine]
     unmeasured = [suspect for suspect, is_fine in outcomes.items() if is_fine is None]
@@ -110,9 +112,7 @@ def _add_exclusions(ledger: LedgerCauses, symptom: Finding) -> Finding:
     if busy:
         noun = "machine" if len(busy) == 1 else "machines"
         sentences.append(f"CPU is also exhausted on {noun} {join_names(busy, most=3)}.")
-    if symptom.code == "NET-CLOSED":
-        symptom = propose_remedy(symptom, symptom.advice + _SUGGEST_TRACE)
-    return extend_cause(symptom, " ".join(sentences)) if sentences else symptom
+    return Clue(" ".join(sentences), symptom.advice + _SUGGEST_TRACE if symptom.code == "NET-CLOSED" else "")
 
 
 def _examine_pods(pods: Sequence[PathPod]) -> Iterator[tuple[str, bool | None]]:
@@ -140,8 +140,7 @@ def _combine(outcomes: Sequence[bool | None]) -> bool | None:
     return None if None in outcomes else True
 
 
-def _quote_logs(symptom: Finding, ledger: LedgerCauses, logs: Sequence[Finding]) -> Finding:
+def _quote_logs(ledger: LedgerCauses, logs: Sequence[FindingDraft]) -> Clue:
     on_path = {one.item for one in ledger.pods}
     nearest_first = sorted(logs, key=lambda log: locate_finding(log) not in on_path)
-    lines = (f"{log.name}: {log.evidence[-1]}" for log in nearest_first[:_QUOTED_LOGS])
-    return symptom.model_copy(update={"evidence": (*symptom.evidence, *lines)})
+    return Clue(evidence=tuple(f"{log.name}: {log.evidence[-1]}" for log in nearest_first[:_QUOTED_LOGS]))

@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_about_lo
 from bevel_tui.diagnosis.causes.outdated_log_lines import is_contradicted
 from bevel_tui.diagnosis.causes.shared_causes import is_on_failing_gateway
 from bevel_tui.diagnosis.causes.traced_causes import has_same_stop, is_ruled_out_by_trace, rank_traced
-from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy, propose_remedy
+from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
 from bevel_tui.diagnosis.logs.log_lines import split_count
 from bevel_tui.diagnosis.relations.failed_checks import is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
@@ -33,7 +33,7 @@ from bevel_tui.diagnosis.rules.dependencies import (
 )
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
-from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.findings import Clue, FindingDraft, list_causes
 from bevel_tui.records.remedy import Basis
 from bevel_tui.records.snapshot import Snapshot
 
@@ -50,7 +50,7 @@ _LAST_RESORT_KINDS = frozenset(
 )
 
 
-def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
+def link_causes(snapshot: Snapshot, found: Iterable[FindingDraft]) -> tuple[FindingDraft, ...]:
     """Link findings to their causes, and order each root cause before its consequences.
 
     Normal waits are omitted unless a problem causes them.
@@ -60,14 +60,14 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
     search.choose_causes()
     reported = {}
     for finding in search.list_reported():
-        reported[finding.id] = finding.model_copy(update={"caused_by": search.find_reported_cause(finding)})
+        reported[finding.id] = replace(finding, caused_by=search.find_reported_cause(finding))
     unreported = (finding for finding in search.findings.values() if finding.id not in reported)
     logs = [finding for finding in unreported if finding.code == "POD-LOG" and finding.severity != "info"]
     ordered_findings = tuple(order_findings(graph, _escalate_warnings(_inherit_remedies(reported))))
-    return Diagnosis(findings=tuple(add_other_logs(graph, ordered_findings, logs)))
+    return tuple(add_other_logs(graph, ordered_findings, logs))
 
 
-def _select_current(graph: DependencyGraph, found: Iterable[Finding]) -> dict[str, Finding]:
+def _select_current(graph: DependencyGraph, found: Iterable[FindingDraft]) -> dict[str, FindingDraft]:
     """Return the findings that still apply, by ID. These are dropped:
 
     - log lines that a current measurement contradicts
@@ -75,7 +75,7 @@ def _select_current(graph: DependencyGraph, found: Iterable[Finding]) -> dict[st
     - a suspected hang, if the pod has a more specific problem
     """
     ledgers = list_ledger_causes(graph, {})
-    present: dict[str, Finding] = {}
+    present: dict[str, FindingDraft] = {}
     for finding in found:
         if not is_contradicted(graph.snapshot, finding) and not any(one.is_unknown_log(finding) for one in ledgers):
             present.setdefault(finding.id, finding)
@@ -91,7 +91,7 @@ def _select_current(graph: DependencyGraph, found: Iterable[Finding]) -> dict[st
 class _CauseSearch:
     """Chooses a cause for each finding. `causes` maps a finding's ID to the ID of its cause."""
 
-    def __init__(self, graph: DependencyGraph, findings: dict[str, Finding]) -> None:
+    def __init__(self, graph: DependencyGraph, findings: dict[str, FindingDraft]) -> None:
         self.findings = findings
         self._graph = graph
         self.causes: dict[str, str] = {}
@@ -100,7 +100,7 @@ class _CauseSearch:
         )
         self._has_last_resort = any(finding.code in list_codes("last-resort") for finding in self._ranked)
         self._ledgers = [LedgerCauses(graph, network, findings, self._find_root) for network in graph.snapshot.networks]
-        self._by_subject: dict[ClusterItem, list[Finding]] = {}
+        self._by_subject: dict[ClusterItem, list[FindingDraft]] = {}
         for finding in self._ranked:
             if finding.code not in list_codes("network-wide") | list_codes(
                 "shortage"
@@ -145,7 +145,7 @@ class _CauseSearch:
                 if (other.code, other.cluster) == (root.code, root.cluster) and other.id not in self.causes:
                     self._choose(other, [root])
 
-    def _explain_outage(self, ledger: LedgerCauses, current: list[Finding]) -> Finding | None:
+    def _explain_outage(self, ledger: LedgerCauses, current: list[FindingDraft]) -> FindingDraft | None:
         """Choose the cause of a network's outage or partition, and return the outage finding if it should be reported."""
         outage = ledger.find_outage(PARTITION, OUTAGE)
         if outage is None:
@@ -156,7 +156,9 @@ class _CauseSearch:
         self._choose(outage, ledger.list_outage_causes(outage, current))
         return outage
 
-    def _explain_secondary_errors(self, ledger: LedgerCauses, current: list[Finding], outage: Finding | None) -> None:
+    def _explain_secondary_errors(
+        self, ledger: LedgerCauses, current: list[FindingDraft], outage: FindingDraft | None
+    ) -> None:
         """Attribute the unexplained secondary errors of running nodes to the outage, or else to a broken link.
 
         If there is no outage, a finding that has consequences of its own remains a root cause.
@@ -170,30 +172,30 @@ class _CauseSearch:
             if finding.id not in settled and belongs_to(ledger.network, finding):
                 self._choose(finding, [cause])
 
-    def _choose(self, finding: Finding, candidates: Iterable[Finding]) -> None:
+    def _choose(self, finding: FindingDraft, candidates: Iterable[FindingDraft]) -> None:
         possible = (one for one in candidates if not is_ruled_out_by_trace(one, finding))
         cause = next((one for one in possible if not self._leads_to(one, finding)), None)
         if cause:
             self.causes[finding.id] = cause.id
 
-    def _list_chain(self, finding: Finding) -> Iterator[Finding]:
+    def _list_chain(self, finding: FindingDraft) -> Iterator[FindingDraft]:
         """Yield a finding, followed by its chain of causes up to the root."""
         yield finding
         while finding.id in self.causes:
             finding = self.findings[self.causes[finding.id]]
             yield finding
 
-    def _leads_to(self, candidate: Finding, finding: Finding) -> bool:
+    def _leads_to(self, candidate: FindingDraft, finding: FindingDraft) -> bool:
         return any(one is finding for one in self._list_chain(candidate))
 
-    def _find_root(self, finding: Finding) -> Finding:
+    def _find_root(self, finding: FindingDraft) -> FindingDraft:
         return [finding, *(one for one in self._list_chain(finding) if one.id not in self._redundant)][-1]
 
-    def find_reported_cause(self, finding: Finding) -> str | None:
+    def find_reported_cause(self, finding: FindingDraft) -> str | None:
         """Return the ID of the closest cause that is not a duplicate of another finding."""
         return next((f.id for f in self._list_chain(finding) if f is not finding and f.id not in self._redundant), None)
 
-    def list_reported(self) -> list[Finding]:
+    def list_reported(self) -> list[FindingDraft]:
         """Return the findings to report.
 
         Duplicates and normal waits are omitted. So are findings that only matter as a cause (see `_is_only_a_cause`),
@@ -204,12 +206,12 @@ class _CauseSearch:
         followed = set(map(self.find_reported_cause, kept))
         return [f for f in kept if f.id in followed or not _is_only_a_cause(self._graph.snapshot, f)]
 
-    def _repeats_other_finding(self, finding: Finding) -> bool:
+    def _repeats_other_finding(self, finding: FindingDraft) -> bool:
         """Return whether a generic finding, which quotes the cluster's own message, duplicates a more specific one."""
         neighbours = self._by_subject[locate_finding(finding)]
         return finding.id in self.causes or any(neighbour.code not in UNNAMED for neighbour in neighbours)
 
-    def _list_candidate_causes(self, finding: Finding) -> Iterator[Finding]:
+    def _list_candidate_causes(self, finding: FindingDraft) -> Iterator[FindingDraft]:
         """Yield a finding's candidate causes, most likely first.
 
         Definite problems come first, then manual changes to a broken link, and then logs and guesses.
@@ -237,7 +239,7 @@ class _CauseSearch:
         else:
             yield from hangs
 
-    def _list_last_resorts(self, finding: Finding) -> Iterator[Finding]:
+    def _list_last_resorts(self, finding: FindingDraft) -> Iterator[FindingDraft]:
         """Yield the candidate causes that are only accepted if nothing else explains a finding.
 
         A gateway may log that a node is down although the node is responding. In that case, the finding about the node
@@ -253,7 +255,7 @@ class _CauseSearch:
                 yield candidate
         yield from pods
 
-    def _search(self, finding: Finding, *, is_last_resort: bool) -> Iterator[Finding]:
+    def _search(self, finding: FindingDraft, *, is_last_resort: bool) -> Iterator[FindingDraft]:
         """Yield the possible causes of a finding, closest first.
 
         With `is_last_resort`, only findings with the role ``last-resort`` are yielded. Without it, only the others are.
@@ -278,7 +280,7 @@ class _CauseSearch:
                 ):
                     yield candidate
 
-    def _only_reports_no_blocks(self, finding: Finding) -> bool:
+    def _only_reports_no_blocks(self, finding: FindingDraft) -> bool:
         """Return whether a check only found that a node receives no blocks.
 
         Such a finding adds nothing if the network's `Health` already shows the ledger to be impaired.
@@ -286,7 +288,7 @@ class _CauseSearch:
         impaired = (one for one in self._ledgers if one.health.is_impaired and belongs_to(one.network, finding))
         return finding.code == "LEDGER-HEIGHT" and any(not ledger.explains_halt(finding) for ledger in impaired)
 
-    def _is_outage_secondary_error(self, finding: Finding) -> bool:
+    def _is_outage_secondary_error(self, finding: FindingDraft) -> bool:
         """Return whether a finding is a secondary error during an outage.
 
         During an outage all nodes are missing the same blocks, so no node is the cause of another's problem.
@@ -295,12 +297,12 @@ class _CauseSearch:
         return is_lost_contact(finding) and any(belongs_to(network, finding) for network in interrupted)
 
 
-def _may_have_last_resort(finding: Finding) -> bool:
+def _may_have_last_resort(finding: FindingDraft) -> bool:
     names_server = finding.kind == "Job" and any(key.startswith("Service/") for key in finding.blames)
     return finding.kind in _LAST_RESORT_KINDS or finding.code == "NODE-UNINIT" or names_server
 
 
-def _walk_dependencies(graph: DependencyGraph, finding: Finding) -> Iterator[ClusterItem]:
+def _walk_dependencies(graph: DependencyGraph, finding: FindingDraft) -> Iterator[ClusterItem]:
     """Yield the dependencies of a finding's object, closest first.
 
     For a wrong genesis block, other ledger nodes are skipped because they cannot be the cause.
@@ -323,7 +325,7 @@ def _walk_dependencies(graph: DependencyGraph, finding: Finding) -> Iterator[Clu
             queue.extend((further, hops + 1) for further in graph.of(dependency))
 
 
-def _is_only_a_cause(snapshot: Snapshot, finding: Finding) -> bool:
+def _is_only_a_cause(snapshot: Snapshot, finding: FindingDraft) -> bool:
     """Return whether a finding should only be reported if it explains another finding.
 
     Findings about cluster add-ons are an example.
@@ -343,7 +345,7 @@ def _is_only_a_cause(snapshot: Snapshot, finding: Finding) -> bool:
     return cluster is not None and not cluster.covers(finding.namespace)
 
 
-def _inherit_remedies(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
+def _inherit_remedies(findings_by_id: dict[str, FindingDraft]) -> dict[str, FindingDraft]:
     """Give a controller's log finding the remedy of its consequence, if both quote the same error.
 
     The consequence is a finding about an object that is waiting for the controller. Its rule knows which controller
@@ -358,23 +360,18 @@ def _inherit_remedies(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
         if len(last_clause) >= _MIN_CLAUSE_LENGTH and last_clause in " ".join(
             (finding.facts.quotation, *finding.evidence)
         ):
-            inherited[cause.id] = propose_remedy(cause, replace(finding.advice, command=None), Basis.RELATED)
+            inherited[cause.id] = cause.add(Clue(remedy=replace(finding.advice, command=None), basis=Basis.RELATED))
     return inherited
 
 
-def _escalate_warnings(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
+def _escalate_warnings(findings_by_id: dict[str, FindingDraft]) -> dict[str, FindingDraft]:
     """Turn warnings into errors if they cause an error."""
-    error_causes = set()
-    for finding in findings_by_id.values():
-        cause = finding.caused_by if finding.severity == "error" else None
-        while cause in findings_by_id and cause not in error_causes:
-            error_causes.add(cause)
-            cause = findings_by_id[cause].caused_by
-    warnings = (findings_by_id[key] for key in error_causes if findings_by_id[key].severity == "warning")
-    return findings_by_id | {finding.id: finding.model_copy(update={"severity": "error"}) for finding in warnings}
+    errors = (finding for finding in findings_by_id.values() if finding.severity == "error")
+    warnings = (one for error in errors for one in list_causes(error, findings_by_id) if one.severity == "warning")
+    return findings_by_id | {finding.id: replace(finding, severity="error") for finding in warnings}
 
 
-def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
+def _rules_out_guesses(snapshot: Snapshot, finding: FindingDraft) -> bool:
     """Return whether findings that are only guesses can be ruled out as the cause of a host's failure.
 
     This is the case if all of the gateway's hosts fail in the same way, or if this host has the wrong certificate while
@@ -387,7 +384,7 @@ def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
     return is_on_failing_gateway(snapshot, finding) or (has_wrong_certificate and finding.cluster in serving_clusters)
 
 
-def _can_explain_own_object(candidate: Finding, finding: Finding) -> bool:
+def _can_explain_own_object(candidate: FindingDraft, finding: FindingDraft) -> bool:
     if finding.code == HUNG and candidate.code in list_codes("sign-of-hang"):
         return False
     if candidate.facts.is_guess and finding.facts.tls_secret:
@@ -395,7 +392,7 @@ def _can_explain_own_object(candidate: Finding, finding: Finding) -> bool:
     return rank_as_cause(candidate.code) < rank_as_cause(finding.code)
 
 
-def _can_explain(graph: DependencyGraph, candidate: Finding, finding: Finding) -> bool:
+def _can_explain(graph: DependencyGraph, candidate: FindingDraft, finding: FindingDraft) -> bool:
     """Return whether `candidate`, a problem of another object, can be the cause of `finding`.
 
     If both are ledger findings, the candidate must not sort after the finding (see `rank_as_cause`). A wrong genesis
@@ -411,7 +408,7 @@ def _can_explain(graph: DependencyGraph, candidate: Finding, finding: Finding) -
     return not _is_ruled_out(candidate, finding) and not is_noise_for(graph, candidate, finding)
 
 
-def _is_ruled_out(candidate: Finding, finding: Finding) -> bool:
+def _is_ruled_out(candidate: FindingDraft, finding: FindingDraft) -> bool:
     if candidate.code == "DNS-NOEXT":  # the node or its gateway responded, so the name resolves
         return finding.kind == "Ledger" or finding.code in {"NET-ANSWER", "TLS-SERVED"}
     if candidate.code == "ING-IGNORED":  # a gateway without the route still accepts connections and returns 404
@@ -426,19 +423,19 @@ def _is_ruled_out(candidate: Finding, finding: Finding) -> bool:
     return is_own_pod and finding.code in {"SVC-NOEP", "SVC-SELECTOR"}  # a ready pod is an endpoint, whatever it logs
 
 
-def order_findings(graph: DependencyGraph, findings_by_id: dict[str, Finding]) -> Iterator[Finding]:
+def order_findings(graph: DependencyGraph, findings_by_id: dict[str, FindingDraft]) -> Iterator[FindingDraft]:
     """Yield each root cause, followed by its consequences."""
     current = list(findings_by_id.values())
     on_paths = [root.id for one in list_ledger_causes(graph, findings_by_id) for root in one.list_path_causes(current)]
-    children: dict[str | None, list[Finding]] = {}
+    children: dict[str | None, list[FindingDraft]] = {}
     for finding in findings_by_id.values():
         parent = finding.caused_by if finding.caused_by in findings_by_id else None
-        children.setdefault(parent, []).append(finding if parent else finding.model_copy(update={"caused_by": None}))
+        children.setdefault(parent, []).append(finding if parent else replace(finding, caused_by=None))
 
-    def weight(finding: Finding) -> int:
+    def weight(finding: FindingDraft) -> int:
         return 1 + sum(weight(consequence) for consequence in children.get(finding.id, ()))
 
-    def rank_root(finding: Finding) -> tuple[int, int, bool, bool, int, int, str]:
+    def rank_root(finding: FindingDraft) -> tuple[int, int, bool, bool, int, int, str]:
         """Sort roots by their position on a broken path, then by severity.
 
         Within a severity, inaccessible clusters come first, followed by causes that have consequences. A failed
@@ -450,11 +447,11 @@ def order_findings(graph: DependencyGraph, findings_by_id: dict[str, Finding]) -
         is_past = finding.code == "RUN-FAILED"
         return position, SEVERITY_ORDER[finding.severity], is_past, depth > 0 and size == 1, depth, -size, finding.id
 
-    def rank_consequence(finding: Finding) -> tuple[int, bool, int, str]:
+    def rank_consequence(finding: FindingDraft) -> tuple[int, bool, int, str]:
         """Sort consequences by severity, with outages first within each severity."""
         return SEVERITY_ORDER[finding.severity], finding.code not in {OUTAGE, PARTITION}, -weight(finding), finding.id
 
-    def walk(parent: str | None) -> Iterator[Finding]:
+    def walk(parent: str | None) -> Iterator[FindingDraft]:
         for finding in sorted(children.get(parent, ()), key=rank_root if parent is None else rank_consequence):
             yield finding
             yield from walk(finding.id)

@@ -6,6 +6,7 @@ Webhooks (called by the API server) and storage drivers (called by the kubelet) 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
 
 from bevel_tui.diagnosis.causes.server_lookup import (
     find_gateways,
@@ -19,7 +20,7 @@ from bevel_tui.diagnosis.causes.server_lookup import (
     list_routed_hosts,
     list_service_pods,
 )
-from bevel_tui.diagnosis.finding import end_sentence, extend_cause, has_no_remedy, propose_remedy
+from bevel_tui.diagnosis.finding import has_no_remedy
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import explain_response_flags
@@ -43,7 +44,7 @@ from bevel_tui.diagnosis.object_fields import identify_object, list_claims, quot
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program, list_program_lines
 from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Clue, FindingDraft, end_sentence
 from bevel_tui.records.objects import KubeService, Pod
 from bevel_tui.records.remedy import Basis, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -63,32 +64,29 @@ _SECONDS_AFTER_EXIT = 2
 _ERROR_FIELD = LazyRegex(r"\berr(?:or)?=(?!nil|<nil>|null)")
 
 
-def add_server_errors(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
-    """Yield the findings, each extended with what is known about the server side.
+def find_server_error(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
+    """Return what is known about the server side of a failure.
 
     A client's Services are blamed if they are down, or if the client logged no error of its own. For other failures,
     errors from the server's pods or from the storage driver are quoted.
     """
-    for finding in findings:
-        if finding.code in _VOLUME_FAILURES:
-            yield _add_driver_error(snapshot, finding)
-        elif finding.code == "POD-LOG":
-            yield _add_mentioned_error(snapshot, finding)
-        elif finding.code == "VLT-SEALED":
-            yield _add_unsealing_error(snapshot, finding)
-        elif is_failed_webhook_call(finding) and not is_failing_client(finding):
-            webhooks = list_ready_pods(snapshot, list_named_services(snapshot, finding))
-            yield _add_error(finding, _select_lines(snapshot, webhooks, is_problem_line))
-        elif not is_failing_client(finding) and finding.code not in _UNREACHED:
-            yield finding
-        elif services := _list_blamed_services(snapshot, finding):
-            keys = (identify_object("Service", service) for service in services)
-            yield finding.model_copy(update={"blames": tuple(dict.fromkeys((*finding.blames, *keys)))})
-        else:
-            yield _add_server_error(snapshot, finding) if is_failing_client(finding) else finding
+    if finding.code in _VOLUME_FAILURES:
+        return _quote_driver_error(snapshot, finding)
+    if finding.code == "POD-LOG":
+        return _quote_mentioned_error(snapshot, finding)
+    if finding.code == "VLT-SEALED":
+        return _quote_unsealing_error(snapshot, finding)
+    is_client = is_failing_client(finding)
+    if is_failed_webhook_call(finding) and not is_client:
+        webhooks = list_ready_pods(snapshot, list_named_services(snapshot, finding))
+        return _quote_error(finding, _select_lines(snapshot, webhooks, is_problem_line))
+    may_blame = is_client or finding.code in _UNREACHED
+    if may_blame and (services := _list_blamed_services(snapshot, finding)):
+        return Clue(blames=tuple(identify_object("Service", service) for service in services))
+    return _quote_server_error(snapshot, finding) if is_client else None
 
 
-def _list_blamed_services(snapshot: ClusterSnapshot, finding: Finding) -> list[KubeService]:
+def _list_blamed_services(snapshot: ClusterSnapshot, finding: FindingDraft) -> list[KubeService]:
     services = []
     if has_no_remedy(finding) and not any(map(is_error, finding.evidence)):
         services = list_named_services(snapshot, finding)
@@ -111,7 +109,7 @@ def _is_down(snapshot: ClusterSnapshot, service: KubeService) -> bool:
     return not count_ready_addresses(snapshot, service.namespace or "", service.name)
 
 
-def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
+def _quote_server_error(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Quote an error that a server logged at the time the client failed.
 
     If there is none and the client's message is not recognized, look for other server errors: first one that mentions a
@@ -122,23 +120,22 @@ def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     end_times = list(_list_end_times(find_reporting_pod(snapshot, finding)))
     simultaneous = _select_lines(snapshot, servers, lambda line: _is_error_at(line, end_times))
     if simultaneous or not (has_no_remedy(finding) or finding.code == "VLT-DENY"):  # Vault gives no reason for a denial
-        return _add_error(finding, simultaneous, "At the same time, {pod} logged")
+        return _quote_error(finding, simultaneous, "At the same time, {pod} logged")
     # a gateway also logs errors for other routes, so the line must mention one of the client's hosts
     hosts = list_routed_hosts(snapshot, finding)
     gateways = find_gateways(snapshot, finding)
     refusals = _select_lines(snapshot, gateways, lambda line: is_problem_line(line) and _has_any(line, hosts))
     if refusals:
-        return _add_error(finding, refusals)
+        return _quote_error(finding, refusals)
     quoted_names = _QUOTED_NAME.findall(finding.facts.quotation)
     choices: list[Callable[[str], bool]] = [
         lambda line: _has_any(line, quoted_names) and is_error(line),
         lambda line: split_count(line)[1] > 1 and is_problem_line(line),
     ]
     for is_wanted in (*choices, is_problem_line) if has_client_timed_out(finding) else choices:
-        explained = _add_error(finding, _select_lines(snapshot, servers, is_wanted))
-        if explained is not finding:
-            return explained
-    return finding
+        if clue := _quote_error(finding, _select_lines(snapshot, servers, is_wanted)):
+            return clue
+    return None
 
 
 def _has_any(line: str, names: Iterable[str]) -> bool:
@@ -161,28 +158,26 @@ def _is_error_at(line: str, times: list[float]) -> bool:
     return is_simultaneous and (is_problem_line(line) or _ERROR_FIELD.search(line) is not None)
 
 
-def _add_unsealing_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
+def _quote_unsealing_error(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Quote the error that keeps Vault or its sidecar from unsealing.
 
     The logs of unready pods are searched too, because a sealed Vault is not ready.
     """
     vault_pods = list_service_pods(snapshot, list_named_services(snapshot, finding))
     errors = _select_lines(snapshot, vault_pods, lambda line: "unseal" in line and is_problem_line(line))
-    explained = _add_error(finding, errors)
-    if explained is finding:
-        return finding
+    clue = _quote_error(finding, errors)
     remedy = (
         "Vault could not be unsealed. Fix the error in its log. If Vault then stays sealed, run vault operator unseal."
     )
-    return propose_remedy(explained, remedy, Basis.RELATED)
+    return clue._replace(remedy=remedy, basis=Basis.RELATED) if clue else None
 
 
-def _add_mentioned_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
+def _quote_mentioned_error(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """If a running pod's errors mention a server, quote an error from that server's log."""
     pod = snapshot.find("Pod", finding.namespace, finding.name) or Pod()
     servers = find_mentioned_servers(snapshot, pod, finding.evidence)
     errors = _select_lines(snapshot, servers, lambda line: is_problem_line(line) and not is_single_warning(line))
-    return _add_error(finding, errors)
+    return _quote_error(finding, errors)
 
 
 def _select_lines(snapshot: ClusterSnapshot, pods: list[Pod], is_wanted: Callable[[str], bool]) -> list[LoggedLine]:
@@ -195,29 +190,27 @@ def _select_lines(snapshot: ClusterSnapshot, pods: list[Pod], is_wanted: Callabl
     return lines
 
 
-def _add_driver_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
+def _quote_driver_error(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Quote the storage driver's log about a pod's volume, if the event gives no known reason."""
     program = find_program(snapshot, f"Pod/{finding.namespace}/{finding.name}", "mounts")
     pod = snapshot.find("Pod", finding.namespace, finding.name)
     if program is None or pod is None:
-        return finding
+        return None
     if not has_no_remedy(finding) and not any(map(is_bare_timeout, finding.evidence)):
-        return finding
+        return None
     volume_names = (claim.spec.text("volumeName") for claim in list_claims(snapshot, pod))
     volumes = [name for name in volume_names if name]
     lines = [(key, line) for key, line in list_program_lines(snapshot, program) if _has_any(line, volumes)]
     # the generic timeout advice does not apply if the driver reports an error
-    unexplained = propose_remedy(finding, NO_REMEDY, Basis.RELATED)
-    explained = _add_error(unexplained, lines)
-    return finding if explained is unexplained else explained
+    return _quote_error(replace(finding, remedies=(NO_REMEDY,)), lines)
 
 
-def _add_error(
-    finding: Finding, lines: list[LoggedLine], introduction: str = "The log of {pod} may explain why"
-) -> Finding:
-    """Add the main error from the log with the most severe lines, ignoring lines that the finding already quotes.
+def _quote_error(
+    finding: FindingDraft, lines: list[LoggedLine], introduction: str = "The log of {pod} may explain why"
+) -> Clue | None:
+    """Quote the main error from the log with the most severe lines, ignoring lines that the finding already quotes.
 
-    The remedy is changed to point to that log if the finding has none, or if it blames the network even though the
+    The remedy points to that log if the finding has none, or if it blames the network even though the
     server was reached.
     """
     new_lines: dict[str, list[str]] = {}
@@ -225,20 +218,19 @@ def _add_error(
         if not is_repeated_in(quote(extract_message(split_count(line)[0])), finding.facts.quotation):
             new_lines.setdefault(log_key, []).append(line)
     if not new_lines:
-        return finding
+        return None
     log_key = min(new_lines, key=lambda each: min(map(read_level, new_lines[each])))
     pod_namespace, pod_name, container = log_key.split("/")
     error = quote(find_main_error(new_lines[log_key]))
     meaning = explain_response_flags(error)
     if meaning:
         error = f"{end_sentence(error)}{meaning}"
-    extended = extend_cause(finding, f"{introduction.format(pod=pod_name)}: {error}", error)
+    sentence = f"{introduction.format(pod=pod_name)}: {error}"
     has_connected = states_failed_connection(finding.facts.quotation) and states_protocol_error(error)
     if not has_connected and not has_no_remedy(finding):
         # Vault returns the same response for every denial, so its own log is more specific
-        if finding.code == "VLT-DENY":
-            return propose_remedy(extended, f"Check the error in the log of {pod_name} first. " + finding.advice)
-        return extended
+        log_first = f"Check the error in the log of {pod_name} first. " + finding.advice
+        return Clue(sentence, log_first if finding.code == "VLT-DENY" else "", quotation=error)
     remedy = NO_REMEDY + f" Check the lines around this error in the log of {pod_name}."
     command = kubectl(pod_namespace, f"logs {pod_name} -c {container} --tail=100")
-    return propose_remedy(extended, make_remedy(remedy, command), Basis.RELATED)
+    return Clue(sentence, make_remedy(remedy, command), Basis.RELATED, error)

@@ -21,7 +21,7 @@ from bevel_tui.diagnosis.object_fields import (
 )
 from bevel_tui.diagnosis.remedies.connection_remedies import NO_HOST
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services, list_route_hosts
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import KubeService, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -38,22 +38,22 @@ _DATABASE = LazyRegex(r"couchdb|mariadb|mongo|mysql|postgres")
 _WORD = LazyRegex(r"[a-z][a-z0-9-]+")
 
 
-def is_failing_client(finding: Finding) -> bool:
+def is_failing_client(finding: FindingDraft) -> bool:
     """Return whether a container is failing with an error that a server may have caused."""
     return finding.code in list_codes("failing-client")
 
 
-def has_client_timed_out(finding: Finding) -> bool:
+def has_client_timed_out(finding: FindingDraft) -> bool:
     """Return whether a client merely timed out waiting for a result."""
     return _GIVING_UP.search(finding.facts.quotation) is not None
 
 
-def is_failed_webhook_call(finding: Finding) -> bool:
+def is_failed_webhook_call(finding: FindingDraft) -> bool:
     """Return whether the API server reports a failed webhook call without giving the reason."""
     return has_no_remedy(finding) and any(map(_WEBHOOK_CALL.search, finding.evidence))
 
 
-def _list_named_hosts(snapshot: ClusterSnapshot, finding: Finding) -> tuple[str, ...]:
+def _list_named_hosts(snapshot: ClusterSnapshot, finding: FindingDraft) -> tuple[str, ...]:
     lines = (*finding.evidence, *chain(*read_logs(snapshot, find_reporting_pod(snapshot, finding)).values()))
     return _extract_hosts(lines)
 
@@ -65,7 +65,7 @@ def _extract_hosts(lines: tuple[str, ...]) -> tuple[str, ...]:
     return tuple(host for host in hosts if not NO_HOST.search(host))
 
 
-def list_named_services(snapshot: ClusterSnapshot, finding: Finding) -> list[KubeService]:
+def list_named_services(snapshot: ClusterSnapshot, finding: FindingDraft) -> list[KubeService]:
     """Return the Services whose names or addresses appear in a failing client's log."""
     hosts = _list_named_hosts(snapshot, finding)
     matches = (find_service(snapshot, host, finding.namespace) for host in hosts)
@@ -82,7 +82,7 @@ def _index_routed_services(snapshot: ClusterSnapshot) -> dict[str, list[KubeServ
     return index
 
 
-def find_servers(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
+def find_servers(snapshot: ClusterSnapshot, finding: FindingDraft) -> list[Pod]:
     """Return the ready pods that a failing client refers to by address, Service name or product name.
 
     For a Job, the other pods in its namespace are assumed to be its servers in two cases: if its log mentions no host
@@ -101,12 +101,12 @@ def find_servers(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
     return servers or _find_databases(snapshot, client)
 
 
-def list_routed_hosts(snapshot: ClusterSnapshot, finding: Finding) -> list[str]:
+def list_routed_hosts(snapshot: ClusterSnapshot, finding: FindingDraft) -> list[str]:
     """Return the hosts in a failing client's log for which the cluster's gateway has a route."""
     return [host for host in _list_named_hosts(snapshot, finding) if _index_routed_services(snapshot).get(host)]
 
 
-def find_gateways(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
+def find_gateways(snapshot: ClusterSnapshot, finding: FindingDraft) -> list[Pod]:
     """Return the ready pods behind the load balancers, if a failing client mentions a host that has a route."""
     if not list_routed_hosts(snapshot, finding):
         return []

@@ -14,10 +14,9 @@ from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.object_fields import blame_node, has_ready_containers, list_mounted_objects
 from bevel_tui.diagnosis.rules.dependencies import locate_finding, parse_key
-from bevel_tui.diagnosis.short_findings import split_cause
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import ShellCommand
-from bevel_tui.records.findings import Finding, Severity
+from bevel_tui.records.findings import FindingDraft, Severity
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, object_key
 
@@ -28,10 +27,10 @@ _NUMBERS = LazyRegex(r"\d+")
 
 
 #: a summary finding and the root causes that it covers
-SharedCause = tuple[Finding, list[Finding]]
+SharedCause = tuple[FindingDraft, list[FindingDraft]]
 
 
-def find_shared_causes(snapshot: Snapshot, roots: Iterable[Finding]) -> Iterator[SharedCause]:
+def find_shared_causes(snapshot: Snapshot, roots: Iterable[FindingDraft]) -> Iterator[SharedCause]:
     """Yield a summary finding for each group of similar root causes."""
     roots = [finding for finding in roots if finding.severity != "info"]
     yield from _summarize_hosts(snapshot, roots)
@@ -66,7 +65,7 @@ def _group_checks(snapshot: Snapshot) -> dict[tuple[str, str, str], list[CheckRe
     return groups
 
 
-def is_on_failing_gateway(snapshot: Snapshot, finding: Finding) -> bool:
+def is_on_failing_gateway(snapshot: Snapshot, finding: FindingDraft) -> bool:
     """Return whether a finding is about a host on a gateway whose hosts all fail in the same way."""
     return finding.kind == "Host" and any(
         cluster_name == finding.cluster and finding.name.partition(":")[0] in hosts
@@ -74,7 +73,7 @@ def is_on_failing_gateway(snapshot: Snapshot, finding: Finding) -> bool:
     )
 
 
-def _summarize_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[SharedCause]:
+def _summarize_hosts(snapshot: Snapshot, roots: list[FindingDraft]) -> Iterator[SharedCause]:
     """Merge the untraced failures of all hostnames behind a gateway. The finding does not say which hop is at fault."""
     for (cluster_name, gateway), hosts in _list_failing_gateways(snapshot).items():
         failures = (finding for finding in roots if (finding.cluster, finding.kind) == (cluster_name, "Host"))
@@ -88,7 +87,7 @@ def _summarize_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[Share
 
 
 def _summarize_group(
-    members: list[Finding], shared: ClusterItem, cause: str, evidence: Iterable[str] = (), first_step: str = ""
+    members: list[FindingDraft], shared: ClusterItem, cause: str, evidence: Iterable[str] = (), first_step: str = ""
 ) -> SharedCause:
     """Summarize `members` in one finding about their `shared` object, with the first member's remedy and command."""
     remedy = first_step + members[0].advice
@@ -96,9 +95,9 @@ def _summarize_group(
     return shared.report("SHARED", cause, remedy, evidence=evidence, severity=severity), members
 
 
-def _summarize_routes(roots: list[Finding]) -> Iterator[SharedCause]:
+def _summarize_routes(roots: list[FindingDraft]) -> Iterator[SharedCause]:
     """Yield a finding for each IngressClass or TLS Secret that causes several routes to fail."""
-    groups: dict[tuple[str, ClusterItem, str], list[Finding]] = {}
+    groups: dict[tuple[str, ClusterItem, str], list[FindingDraft]] = {}
     for finding in roots:
         name = finding.facts.ingress_class
         if name:
@@ -115,9 +114,9 @@ def _summarize_routes(roots: list[Finding]) -> Iterator[SharedCause]:
             yield _summarize_group(members, shared, f"{len(members)} {effect}. {members[0].cause}", members[0].evidence)
 
 
-def _summarize_deletions(roots: list[Finding]) -> Iterator[SharedCause]:
+def _summarize_deletions(roots: list[FindingDraft]) -> Iterator[SharedCause]:
     """Yield a finding for each group of releases whose deleted objects can be restored with a single command."""
-    groups: dict[tuple[ShellCommand, str], list[Finding]] = {}
+    groups: dict[tuple[ShellCommand, str], list[FindingDraft]] = {}
     for finding in roots:
         command = finding.advice.command
         if finding.code == "HELM-GONE" and command:
@@ -132,10 +131,12 @@ def _summarize_deletions(roots: list[Finding]) -> Iterator[SharedCause]:
             )
 
 
-def _summarize_pods(cluster: ClusterSnapshot, findings: list[Finding]) -> Iterator[SharedCause]:
+def _summarize_pods(cluster: ClusterSnapshot, findings: list[FindingDraft]) -> Iterator[SharedCause]:
     """Yield a finding for each group of pods that fail in the same way."""
     # the sentences are only compared with each other, so their wording does not matter
-    groups = group_pairs(((f.code, _NUMBERS.sub("", split_cause(f)[0].replace(f.name, ""))), f) for f in findings)
+    groups = group_pairs(
+        ((f.code, _NUMBERS.sub("", (f.facts.problem or f.sentences[0]).replace(f.name, ""))), f) for f in findings
+    )
     for members in groups.values():
         if len(members) < _MIN_WITH_SHARED_OBJECT:
             continue
@@ -150,11 +151,11 @@ def _summarize_pods(cluster: ClusterSnapshot, findings: list[Finding]) -> Iterat
             yield _summarize_group(members, locate_cluster(cluster.cluster), f"{summary}. {first.cause}", evidence)
 
 
-def _find_severity(findings: Iterable[Finding]) -> Severity:
+def _find_severity(findings: Iterable[FindingDraft]) -> Severity:
     return "error" if any(finding.severity == "error" for finding in findings) else "warning"
 
 
-def _find_shared_object(cluster: ClusterSnapshot, members: list[Finding]) -> ClusterItem | None:
+def _find_shared_object(cluster: ClusterSnapshot, members: list[FindingDraft]) -> ClusterItem | None:
     """Return the node or mounted object, if any, that all of the failing pods use and no healthy pod does."""
     matches = (cluster.find("Pod", finding.namespace, finding.name) for finding in members)
     pods = [pod for pod in matches if pod]

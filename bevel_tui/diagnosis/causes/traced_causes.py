@@ -6,13 +6,13 @@ A trace locates a fault, while the cluster's objects may still explain it. A fin
 from __future__ import annotations
 
 from bevel_tui.reachability.trace.elimination import HERE, is_before_address
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.trace import LOST
 
 _IN_FRONT = ("address", "node-port")
 
 
-def is_ruled_out_by_trace(candidate: Finding, finding: Finding) -> bool:
+def is_ruled_out_by_trace(candidate: FindingDraft, finding: FindingDraft) -> bool:
     """Return whether the trace of `finding` shows that `candidate` is not its cause."""
     trace = finding.trace
     if trace is None or not trace.cause or trace.stops_at == "pod":
@@ -33,18 +33,18 @@ def is_ruled_out_by_trace(candidate: Finding, finding: Finding) -> bool:
     return is_hint and (is_at_node or (is_gateway_serving and trace.outcome != "route"))
 
 
-def has_same_stop(first: Finding, second: Finding) -> bool:
+def has_same_stop(first: FindingDraft, second: FindingDraft) -> bool:
     """Return whether the traces of two findings end at the same fault."""
     return _locate_stop(first) is not None and _locate_stop(first) == _locate_stop(second)
 
 
-def rank_traced(finding: Finding) -> tuple[bool, bool]:
+def rank_traced(finding: FindingDraft) -> tuple[bool, bool]:
     """Sort first the findings with a response, which shows more than a lost request, and the hosts that were traced."""
     trace = finding.trace
     return (True, True) if trace is None else (trace.outcome in LOST, trace.host != finding.name)
 
 
-def _locate_stop(finding: Finding) -> tuple[object, ...] | None:
+def _locate_stop(finding: FindingDraft) -> tuple[object, ...] | None:
     trace = finding.trace
     if trace is None or not trace.cause:
         return None

@@ -30,7 +30,7 @@ from bevel_tui.diagnosis.rules.dependencies import locate_finding
 from bevel_tui.diagnosis.rules.flux import is_missing_underlying_error
 from bevel_tui.diagnosis.rules.scheduling import find_custom_scheduler
 from bevel_tui.diagnosis.rules.storage import AWAITED_DRIVER
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.gateways.external_dns_annotations import announced
 from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, object_key
@@ -70,7 +70,7 @@ _DNS_CODES = frozenset({"DNS-RECORD", "DNS-WRONG", "DNS-EXTERNAL"})
 _NO_NETWORK_CODES = frozenset({"POD-SANDBOX", "NODE-NETWORK", "NODE-NOTREADY"})
 
 
-def find_waits(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Wait]:
+def find_waits(snapshot: ClusterSnapshot, findings: Iterable[FindingDraft]) -> Iterator[Wait]:
     """Yield a `Wait` for each object in a cluster that is waiting for a controller or node agent to act."""
     findings = tuple(findings)
     for pod in snapshot.of("Pod"):
@@ -167,7 +167,7 @@ def _list_routes(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject, s
     yield from ((kind, route, _MAPPING_CONTROLLERS) for kind, route in list_objects(snapshot, _MAPPINGS))
 
 
-def _find_route_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) -> Iterator[Wait]:
+def _find_route_waits(snapshot: ClusterSnapshot, findings: Sequence[FindingDraft]) -> Iterator[Wait]:
     """Yield a `Wait` for each Ingress that has a failing host."""
     hosts = {finding.name.partition(":")[0] for finding in findings if finding.kind == "Host"}
     for kind, route, controller in _list_routes(snapshot):
@@ -175,7 +175,7 @@ def _find_route_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) ->
             yield Wait(identify_object(kind, route), "ingress", controller)
 
 
-def _find_controller_waits(finding: Finding) -> Iterator[Wait]:
+def _find_controller_waits(finding: FindingDraft) -> Iterator[Wait]:
     """Yield `Wait` entries that can only be derived from a finding, not from an object's state.
 
     The finding's object may be waiting for a certificate, a DNS name, a release or the pod network.
@@ -195,7 +195,7 @@ def _find_controller_waits(finding: Finding) -> Iterator[Wait]:
         yield Wait(key, "network")
 
 
-def _list_unresolved_names(finding: Finding) -> list[str] | None:
+def _list_unresolved_names(finding: FindingDraft) -> list[str] | None:
     """Return the hostnames to search for in the DNS server's log, or None if the finding involves no lookup.
 
     An empty string matches any line.
@@ -212,7 +212,7 @@ def _list_unresolved_names(finding: Finding) -> list[str] | None:
     return [lookup.host] if lookup and lookup.host else None
 
 
-def _find_address_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) -> Iterator[Wait]:
+def _find_address_waits(snapshot: ClusterSnapshot, findings: Sequence[FindingDraft]) -> Iterator[Wait]:
     """Yield `Wait` entries for problems with external addresses.
 
     An unreachable address implicates the load balancer controller, and a wrong DNS record implicates external-dns.
@@ -227,7 +227,7 @@ def _find_address_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) 
         yield from _list_record_waits(snapshot) or domain_waits
 
 
-def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Sequence[Object]]) -> Iterator[Wait]:
+def find_certificate_waits(findings: Iterable[FindingDraft], related: Mapping[str, Sequence[Object]]) -> Iterator[Wait]:
     """Yield `Wait` entries for the objects that are waiting for cert-manager.
 
     These are the pods that need a Certificate's Secret, and the Certificate itself if it has already been signed.
@@ -245,14 +245,14 @@ def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Se
                 yield Wait(identify_object("Certificate", certificate), "issuer", subject=_STORING_ERROR)
 
 
-def find_traffic_waits(findings: Iterable[Finding], suspects: Iterable[Object]) -> Iterator[Wait]:
+def find_traffic_waits(findings: Iterable[FindingDraft], suspects: Iterable[Object]) -> Iterator[Wait]:
     """If traffic is being lost, yield `Wait` entries that link each pod in `suspects` to its node's network agents."""
     if any(map(_indicates_lost_traffic, findings)):
         for pod in map(Pod, suspects):
             yield from _make_traffic_waits(pod)
 
 
-def _indicates_lost_traffic(finding: Finding) -> bool:
+def _indicates_lost_traffic(finding: FindingDraft) -> bool:
     return finding.code == "LEDGER-PEERS" or is_unreached_address(finding) or is_unreached_backend(finding)
 
 
@@ -260,7 +260,7 @@ def _make_traffic_waits(pod: Pod) -> Iterator[Wait]:
     yield from (Wait(identify_object("Pod", pod), "traffic", subject=subject) for subject in (*_STALE_RULES, _NO_LEASE))
 
 
-def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: Finding) -> Iterator[Wait]:
+def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: FindingDraft) -> Iterator[Wait]:
     """Yield `Wait` entries linking a failing pod to the node agents that forward its traffic and mount its volumes."""
     pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
     if pod is None or finding.severity == "info":
@@ -281,7 +281,7 @@ def _find_mount_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait]:
             yield Wait(identify_object("Pod", pod), "mounts", driver, subject=claim.spec.text("volumeName"))
 
 
-def _has_lost_packets(finding: Finding) -> bool:
+def _has_lost_packets(finding: FindingDraft) -> bool:
     if finding.code in _CONNECTIONS and any(map(_PACKET_LOSS.search, finding.evidence)):
         return True
     lookup = find_failed_lookup(finding)

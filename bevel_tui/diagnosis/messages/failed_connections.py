@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.trace import HopOutcome
 
 #: the TCP connection succeeded, so routing and closed ports are ruled out [Go: net/http]
@@ -55,7 +55,7 @@ class FailedLookup(NamedTuple):
     is_unanswered: bool
 
 
-def find_failed_lookup(finding: Finding) -> FailedLookup | None:
+def find_failed_lookup(finding: FindingDraft) -> FailedLookup | None:
     """Return the failed query to the cluster's DNS that a finding quotes, if any.
 
     Image and storage errors are ignored, because Kubernetes nodes resolve those names without the cluster's DNS.

@@ -16,7 +16,7 @@ from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entri
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy, has_inner_cause, has_unexplained_words
 from bevel_tui.records.commands import ShellCommand, kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import Explanation, Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -215,7 +215,7 @@ def report_message(
     *,
     evidence: Sequence[str] = (),
     blames: Sequence[str] = (),
-) -> Finding:
+) -> FindingDraft:
     """Create the finding for a message. Its cause is the clause `effect`, followed by the message's explanation.
 
     The evidence defaults to the message itself.

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.object_fields import list_job_pods, workload_of
 from bevel_tui.records.commands import bevel_tui_command, kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -17,7 +17,7 @@ class QuotedMessage(NamedTuple):
     """A quoted message and its context. `pod` is the pod that reported it, or empty if it is about another object."""
 
     cluster: ClusterSnapshot
-    finding: Finding
+    finding: FindingDraft
     text: str
     pod: Pod
 
@@ -53,7 +53,7 @@ class QuotedMessage(NamedTuple):
         return next((str(release.network) for release in releases), "")
 
 
-def find_reporting_pod(cluster: ClusterSnapshot, finding: Finding) -> Pod:
+def find_reporting_pod(cluster: ClusterSnapshot, finding: FindingDraft) -> Pod:
     """Return the finding's pod or its Job's newest pod, or an empty `Pod` if there is none."""
     if finding.kind == "Pod":
         return cluster.find("Pod", finding.namespace, finding.name) or Pod()

@@ -6,13 +6,13 @@ from collections.abc import Iterable
 
 from bevel_tui.diagnosis.knowledge.entries import Entry
 from bevel_tui.platforms.registry import log_patterns
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 
-def find_rejected_namespaces(findings: Iterable[Finding]) -> set[str | None]:
+def find_rejected_namespaces(findings: Iterable[FindingDraft]) -> set[str | None]:
     """Return the namespaces in which a client was rejected without being given the reason."""
     codes = {pattern.problem.code for pattern in log_patterns() if pattern.reasons}
     return {finding.namespace for finding in findings if finding.code in codes}

@@ -10,7 +10,7 @@ from dataclasses import replace
 from bevel_tui.reachability.trace.elimination import is_before_address
 from bevel_tui.reachability.trace.failures import CHECKED_HOPS, read_http_status, read_outcome
 from bevel_tui.records.checks import FORWARDED_FACT, CheckResult, split_target
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.trace import LOST, HopAttempt, HopKind, PathTrace, Suspect
 
@@ -69,16 +69,16 @@ def read_check_facts(result: CheckResult) -> Facts:
     )
 
 
-def is_timed_out(finding: Finding) -> bool:
+def is_timed_out(finding: FindingDraft) -> bool:
     """Return whether the check of an address timed out."""
     return finding.facts.outcome in {"timeout", "silent"}
 
 
-def is_unreached_address(finding: Finding) -> bool:
+def is_unreached_address(finding: FindingDraft) -> bool:
     """Return whether a check failed without a response from the gateway, which points to the load balancer."""
     return finding.code == "NET-CLOSED" or finding.facts.outcome in LOST - {"backend"}
 
 
-def is_unreached_backend(finding: Finding) -> bool:
+def is_unreached_backend(finding: FindingDraft) -> bool:
     """Return whether a check got an error from the gateway instead of a response from the backend."""
     return finding.facts.outcome == "backend"

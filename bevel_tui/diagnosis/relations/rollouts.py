@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.object_fields import (
@@ -15,7 +16,7 @@ from bevel_tui.diagnosis.object_fields import (
 )
 from bevel_tui.diagnosis.relations.autoscaling import waits_for_node
 from bevel_tui.platforms.registry import log_patterns
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeService, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
@@ -93,7 +94,7 @@ def is_rolling_out(snapshot: ClusterSnapshot, where: str, service: str) -> bool:
     )
 
 
-def is_transient(snapshot: Snapshot, finding: Finding) -> bool:
+def is_transient(snapshot: Snapshot, finding: FindingDraft) -> bool:
     """Return whether a finding is a transient failure to connect to a component that is being replaced, in any cluster."""
     if finding.code not in list_codes("fails-in-rollout") and not is_transient_connection_code(finding.code):
         return False
@@ -129,7 +130,7 @@ def has_newly_settled_pod(snapshot: ClusterSnapshot, where: str, service: str, *
     return any(is_newly_ready(snapshot, pod, within + _AGE_ERROR) and not is_newly_ready(snapshot, pod) for pod in pods)
 
 
-def downgrade_rollout_crashes(findings: Iterable[Finding]) -> list[Finding]:
+def downgrade_rollout_crashes(findings: Iterable[FindingDraft]) -> list[FindingDraft]:
     """Downgrade crashes to "info" if the container is only waiting for a component that is being replaced."""
     findings = list(findings)
     waits = {
@@ -141,7 +142,7 @@ def downgrade_rollout_crashes(findings: Iterable[Finding]) -> list[Finding]:
     for finding in findings:
         is_waiting = (finding.cluster, finding.namespace, finding.name) in waits
         if is_waiting and finding.code in {"POD-CRASH", "POD-INIT"}:
-            adjusted.append(finding.model_copy(update={"severity": "info"}))
+            adjusted.append(replace(finding, severity="info"))
         else:
             adjusted.append(finding)
     return adjusted

@@ -1,4 +1,4 @@
-"""Replace generic remedies with specific ones, derived from the message and the cluster's objects.
+"""Propose specific remedies, derived from the message and the cluster's objects.
 
 The rules only suggest what usually helps with a kind of error. Often more is known: the message mentions an object, a
 permission, a file, an option or an address, and the snapshot shows what creates, grants, mounts, sets or serves it.
@@ -7,10 +7,9 @@ permission, a file, an option or an address, and the snapshot shows what creates
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable
 
 from bevel_tui.diagnosis.catalogue import list_codes
-from bevel_tui.diagnosis.finding import propose_remedy
 from bevel_tui.diagnosis.knowledge.advice import CHART_VALUES, KEEP_IDENTITY
 from bevel_tui.diagnosis.knowledge.entries import load_table, match_entries
 from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, find_reporting_pod
@@ -25,7 +24,7 @@ from bevel_tui.diagnosis.remedies.missing_api_remedies import (
 )
 from bevel_tui.diagnosis.remedies.missing_file_remedies import derive_file, derive_file_access, derive_full_volume
 from bevel_tui.records.commands import ShellCommand
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Clue, FindingDraft
 from bevel_tui.records.remedy import Basis, Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -33,7 +32,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 _CONNECTIONS = frozenset({"FAB-ORDERER", "POD-CONNECT"})
 
 
-def _has_general_remedy(finding: Finding) -> bool:
+def _has_general_remedy(finding: FindingDraft) -> bool:
     return finding.advice.basis is Basis.GENERAL
 
 
@@ -82,23 +81,19 @@ _CODES = frozenset().union(*(codes for codes, _ in _DERIVATIONS))
 _WEBHOOK = "calling webhook"
 
 
-def derive_remedies(cluster: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
-    """Yield the findings, with the remedies that can be derived from the cluster's objects."""
-    for finding in findings:
-        can_be_refined = finding.code in _CODES and not finding.advice.includes(KEEP_IDENTITY)
-        remedy = _derive_remedy(cluster, finding) if can_be_refined else None
-        if remedy is not None:
-            repairs = _is_repair(finding.advice.command) and not _is_repair(remedy.command)
-            is_wrong_disk = finding.code == "PVC-FULL"  # the full disk is not the claim that the command expands
-            command = finding.advice.command if repairs and not is_wrong_disk else None
-            yield propose_remedy(finding, make_remedy(remedy, command), Basis.OBJECTS)
-        elif finding.advice.includes(CHART_VALUES):
-            yield _add_origin_of_values(cluster, finding)
-        else:
-            yield finding
+def derive_remedy(cluster: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
+    """Return the remedy that follows from the cluster's objects, if there is one."""
+    can_be_refined = finding.code in _CODES and not finding.advice.includes(KEEP_IDENTITY)
+    remedy = _try_derivations(cluster, finding) if can_be_refined else None
+    if remedy is None:
+        return _name_origin_of_values(cluster, finding) if finding.advice.includes(CHART_VALUES) else None
+    repairs = _is_repair(finding.advice.command) and not _is_repair(remedy.command)
+    is_wrong_disk = finding.code == "PVC-FULL"  # the full disk is not the claim that the command expands
+    command = finding.advice.command if repairs and not is_wrong_disk else None
+    return Clue(remedy=make_remedy(remedy, command), basis=Basis.OBJECTS)
 
 
-def _derive_remedy(cluster: ClusterSnapshot, finding: Finding) -> Remedy | None:
+def _try_derivations(cluster: ClusterSnapshot, finding: FindingDraft) -> Remedy | None:
     text = finding.facts.quotation if finding.code in _LOGS else " ".join((*finding.evidence, finding.facts.quotation))
     if _WEBHOOK in text:
         return None  # the message is about the webhook, whose own finding has more detail
@@ -112,14 +107,14 @@ def _derive_remedy(cluster: ClusterSnapshot, finding: Finding) -> Remedy | None:
     return None
 
 
-def _add_origin_of_values(cluster: ClusterSnapshot, finding: Finding) -> Finding:
+def _name_origin_of_values(cluster: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Extend a remedy with the preset fields that configure a network's pods. An existing repair command is kept."""
     quotation = QuotedMessage(cluster, finding, finding.facts.quotation, find_reporting_pod(cluster, finding))
     if not quotation.network:
-        return finding
+        return None
     command = None if _is_repair(finding.advice.command) else quotation.settings.command
     fields = (
         " These settings come from `pods` in the preset: `images`, `resources`, or as a last resort `roles.ROLE.values`. "
         "Change them there, then deploy again."
     )
-    return propose_remedy(finding, make_remedy(finding.advice + fields, command))
+    return Clue(remedy=make_remedy(finding.advice + fields, command))

@@ -5,10 +5,10 @@ from __future__ import annotations
 from importlib import import_module
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
-from bevel_tui.diagnosis.finding import CLUSTER_RULES, SNAPSHOT_RULES, Pending, finish_finding
+from bevel_tui.diagnosis.finding import CLUSTER_RULES, SNAPSHOT_RULES, Pending
 from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes
 from bevel_tui.diagnosis.rules import api_access, waiting_gateways
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: The order only matters if two modules report the same code for the same object.
@@ -28,15 +28,7 @@ MULTI_CLUSTER_RULES = sorted(SNAPSHOT_RULES, key=lambda rule: _MODULE_NAMES.inde
 _CLUSTER_WIDE_GROUPS = {"access", "nodes", "cluster"}
 
 
-def apply_rules(snapshot: ClusterSnapshot, pending: Pending = frozenset()) -> tuple[Finding, ...]:
-    """Return the result of `collect_findings` with secrets masked.
-
-    Deployments use this to show findings without linking them to their root causes.
-    """
-    return tuple(map(finish_finding, collect_findings(snapshot, pending)))
-
-
-def collect_findings(snapshot: ClusterSnapshot, pending: Pending) -> tuple[Finding, ...]:
+def collect_findings(snapshot: ClusterSnapshot, pending: Pending = frozenset()) -> tuple[FindingDraft, ...]:
     """Apply all rules to a cluster, and return the deduplicated findings with permanent problems first.
 
     `pending` lists the objects that the current run may still create, so waiting for them is not reported as a problem.
@@ -50,7 +42,7 @@ def collect_findings(snapshot: ClusterSnapshot, pending: Pending) -> tuple[Findi
     return tuple(sorted(kept_findings, key=lambda f: (not f.terminal, f.code, f.namespace or "", f.kind, f.name)))
 
 
-def _concerns_networks(snapshot: ClusterSnapshot, finding: Finding) -> bool:
+def _concerns_networks(snapshot: ClusterSnapshot, finding: FindingDraft) -> bool:
     """Return whether a finding is relevant to the ledger networks.
 
     A relevant finding is about one of their namespaces, the cluster as a whole, or a cluster component. `link_causes`
@@ -63,6 +55,6 @@ def _concerns_networks(snapshot: ClusterSnapshot, finding: Finding) -> bool:
     )
 
 
-def is_possible_cause(finding: Finding) -> bool:
+def is_possible_cause(finding: FindingDraft) -> bool:
     """Return whether a finding from outside a network's namespaces could explain a problem in the network."""
     return finding.kind == "Pod" or finding.code in {"FLUX-NOTREADY", "WL-CREATE"}

@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, loca
 from bevel_tui.diagnosis.preflight.access import RENEW_CERTIFICATE, TRUST_SERVER, describe_same_cluster
 from bevel_tui.locations import find_local_kubeconfig
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 #: the maximum latency of a small request, and the maximum clock skew, both in seconds
@@ -82,7 +82,7 @@ def is_cluster_responding(cluster: ClusterSnapshot) -> bool:
     return cluster.access.state == "ok"
 
 
-def report_missing_access(cluster: ClusterSnapshot) -> Iterator[Finding]:
+def report_missing_access(cluster: ClusterSnapshot) -> Iterator[FindingDraft]:
     """Report a cluster that is not responding or that rejects the credentials."""
     access = cluster.access
     name = cluster.cluster
@@ -100,7 +100,7 @@ def report_missing_access(cluster: ClusterSnapshot) -> Iterator[Finding]:
 
 
 @cluster_rule
-def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report a slow API server, clock skew, an old Kubernetes version, and resource kinds that cannot be read."""
     access = cluster.access
     name = cluster.cluster
@@ -122,7 +122,7 @@ def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterat
         yield _report_unreadable_kinds(cluster)
 
 
-def _report_unreadable_kinds(cluster: ClusterSnapshot) -> Finding:
+def _report_unreadable_kinds(cluster: ClusterSnapshot) -> FindingDraft:
     restrictions = []
     unreadable_kinds = sorted(cluster.unreadable.keys() - cluster.objects.keys())
     if unreadable_kinds:
@@ -143,7 +143,7 @@ def _report_unreadable_kinds(cluster: ClusterSnapshot) -> Finding:
 
 
 @snapshot_rule
-def report_duplicate_clusters(snapshot: Snapshot) -> Iterator[Finding]:
+def report_duplicate_clusters(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report CTX-SAME if two contexts point to the same cluster, based on the UID of the kube-system namespace."""
     first: dict[str, str] = {}
     for cluster in snapshot.clusters:
@@ -159,7 +159,7 @@ def report_duplicate_clusters(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 @snapshot_rule
-def report_shared_domains(snapshot: Snapshot) -> Iterator[Finding]:
+def report_shared_domains(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report DNS-SHARED if two clusters have the same domain, even in different networks."""
     first: dict[str, tuple[str, str]] = {}
     for network in snapshot.networks:

@@ -19,7 +19,7 @@ from bevel_tui.diagnosis.rules.dependencies import parse_key
 from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice
 from bevel_tui.records.certificate import Certificate
 from bevel_tui.records.commands import bevel_tui_command, kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import KubeEvent, KubeObject
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot
@@ -36,7 +36,7 @@ _VAULT = LazyRegex(r"(?m)^vault:\s*$")
 
 
 @snapshot_rule
-def report_expiring_certificates(snapshot: Snapshot) -> Iterator[Finding]:
+def report_expiring_certificates(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report each expired certificate (TLS-EXPIRED), and the certificates that expire soon (TLS-EXPIRING).
 
     TLS-EXPIRING is reported once per namespace, because a node's certificates expire together.
@@ -51,7 +51,7 @@ def report_expiring_certificates(snapshot: Snapshot) -> Iterator[Finding]:
         yield _report_certificates("TLS-EXPIRING", snapshot, certificates_in_namespace, "expires")
 
 
-def _report_certificates(code: str, snapshot: Snapshot, certificates: list[Certificate], verb: str) -> Finding:
+def _report_certificates(code: str, snapshot: Snapshot, certificates: list[Certificate], verb: str) -> FindingDraft:
     first, *others = certificates
     secret = parse_key(first.cluster, f"Secret/{first.place}")
     advice = _advise_renewal(snapshot, secret, first.key, authority=first.authority)
@@ -67,7 +67,7 @@ def _report_certificates(code: str, snapshot: Snapshot, certificates: list[Certi
 
 
 @cluster_rule
-def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report TLS-MISSING for routes whose TLS Secret does not exist."""
     for kind, route, secret, _ in _list_tls_secrets(snapshot):
         namespace = route.namespace or ""
@@ -97,7 +97,7 @@ def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> 
 
 
 @snapshot_rule
-def report_wrong_names(snapshot: Snapshot) -> Iterator[Finding]:
+def report_wrong_names(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report TLS-NAMES for each route whose certificate does not cover all of its hosts."""
     for cluster in snapshot.clusters:
         facts = {

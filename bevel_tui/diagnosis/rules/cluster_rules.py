@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, extract_core_message
 from bevel_tui.diagnosis.object_fields import age, list_objects, list_stopped_name_servers
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Facts, Finding, Severity
+from bevel_tui.records.findings import Facts, FindingDraft, Severity
 from bevel_tui.records.objects import JsonView, KubeObject, ObjectCondition, ObjectReference, Workload
 from bevel_tui.records.remedy import Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -46,7 +46,7 @@ _NODE_PROBLEMS = {
 
 
 @cluster_rule
-def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report unhealthy or uninitialized nodes, and a cluster whose nodes are all cordoned.
 
     Nodes with the same condition share one finding.
@@ -74,7 +74,7 @@ def _quote_condition(condition: ObjectCondition) -> str:
     return ": ".join(part for part in (condition.reason, condition.message) if part)
 
 
-def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], condition_type: str) -> Finding:
+def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], condition_type: str) -> FindingDraft:
     first, *others = nodes
     condition = first.condition(condition_type)
     code, state, advice = _NODE_PROBLEMS[condition_type]
@@ -98,7 +98,7 @@ def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], c
     )
 
 
-def _report_uninitialized_node(snapshot: ClusterSnapshot, node: KubeObject) -> Iterator[Finding]:
+def _report_uninitialized_node(snapshot: ClusterSnapshot, node: KubeObject) -> Iterator[FindingDraft]:
     for taint in node.spec.parts("taints"):
         key = taint.text("key")
         if _UNINITIALIZED.search(key) and age(snapshot, node.created_at) >= _INITIALIZATION_GRACE_SECONDS:
@@ -116,7 +116,7 @@ _KUBELET_SIGNERS = frozenset({"kubernetes.io/kube-apiserver-client-kubelet", "ku
 
 
 @cluster_rule
-def report_unapproved_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_unapproved_certificates(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report NODE-CERT if nodes are not ready while kubelet certificate requests are waiting for approval."""
     requests = _list_unapproved_requests(snapshot)
     nodes = [node for node in snapshot.of("Node") if not node.is_ready]
@@ -156,7 +156,7 @@ def _describe_taint_owner(taint: str) -> str:
 
 
 @cluster_rule
-def report_terminating_namespaces(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_terminating_namespaces(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report NS-TERMINATING for namespaces that are stuck terminating, based on their status conditions."""
     for space in snapshot.of("Namespace"):
         deleted_for = age(snapshot, space.meta.time("deletionTimestamp"))
@@ -215,7 +215,7 @@ def _explain_blocked_deletion(kind: str, message: str, space: str) -> tuple[str,
 
 
 @cluster_rule
-def report_dead_webhooks(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_dead_webhooks(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report WH-DOWN for webhooks with ``failurePolicy: Fail`` whose Service has no ready endpoints."""
     for kind, config in list_objects(snapshot, WEBHOOK_KINDS):
         is_new = age(snapshot, config.created_at) < _WEBHOOK_GRACE_SECONDS
@@ -230,7 +230,7 @@ def report_dead_webhooks(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
 
 def _report_dead_webhook(
     snapshot: ClusterSnapshot, config: ClusterItem, hook: JsonView, service: ObjectReference
-) -> Finding:
+) -> FindingDraft:
     state = "has no ready endpoint"
     command = kubectl(service.namespace, "get pods,endpointslices")
     remedy = "Start the webhook's pods, or delete the configuration if the software was uninstalled."
@@ -268,7 +268,7 @@ def _has_failed_call(snapshot: ClusterSnapshot, hook: str) -> bool:
 
 
 @cluster_rule
-def report_crd_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_crd_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report CRDs that are not established (CRD-NOTREADY) or whose conversion webhook is down (CRD-CONVERSION)."""
     for definition in snapshot.of("CustomResourceDefinition"):
         crd_age = age(snapshot, definition.created_at)
@@ -329,7 +329,7 @@ def _count_ready_endpoints(snapshot: ClusterSnapshot) -> Counter[tuple[str | Non
 
 
 @cluster_rule
-def report_stopped_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_stopped_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report CLUSTER-DNS if a Deployment labelled ``k8s-app=kube-dns`` in kube-system has no available pods."""
     for deployment in list_stopped_name_servers(snapshot):
         has_lasted = age(snapshot, deployment.condition("Available").changed_at) >= _DNS_GRACE_SECONDS
@@ -345,7 +345,7 @@ def _has_crashed_name_server(snapshot: ClusterSnapshot) -> bool:
     return any(status.number("lastState", "terminated", "exitCode") for status in stopped)
 
 
-def report_name_server(snapshot: ClusterSnapshot, deployment: Workload) -> Finding:
+def report_name_server(snapshot: ClusterSnapshot, deployment: Workload) -> FindingDraft:
     """Return the CLUSTER-DNS finding for a DNS server that is not running."""
     evidence = _quote_condition(deployment.condition("Available"))
     remedy = "Check its pods."

@@ -21,7 +21,7 @@ from bevel_tui.diagnosis.object_fields import events_about, quote, read_logs
 from bevel_tui.diagnosis.relations.awaited_controllers import list_actors
 from bevel_tui.diagnosis.rules.missing_objects import MISSING_ACCOUNT
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.gateways.external_dns_annotations import announced
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.remedy import Remedy
@@ -37,7 +37,7 @@ _ZONES = LazyRegex(
 
 
 @cluster_rule
-def report_controllers_without_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_controllers_without_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report WL-CREATE for Deployments with a ReplicaFailure condition outside the networks' namespaces.
 
     The snapshot has no ReplicaSets or events for those namespaces, so the condition is the only evidence.
@@ -83,7 +83,7 @@ def _list_failed_helpers(snapshot: ClusterSnapshot) -> list[Pod]:
 
 
 @cluster_rule
-def report_failed_helpers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_failed_helpers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report PVC-PROV for the failed helper pods of pending claims."""
     for claim in snapshot.of("PersistentVolumeClaim"):
         for pod in find_failed_helpers(snapshot, claim):
@@ -100,7 +100,7 @@ def report_failed_helpers(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 @cluster_rule
-def report_missing_zones(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_zones(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report POD-LOG if external-dns skips a network's records because it cannot find a matching zone."""
     if not any(actor.role == "records" for actor in list_actors(snapshot)):
         return

@@ -38,7 +38,7 @@ from bevel_tui.diagnosis.rules.cluster_rules import WEBHOOK_KINDS
 from bevel_tui.diagnosis.rules.controller_failures import find_failed_helpers
 from bevel_tui.diagnosis.rules.flux import find_target_namespace, identify_helm_release
 from bevel_tui.diagnosis.rules.manual_changes import list_read_objects
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.gateways.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.gateways.routes import read_routes
@@ -77,12 +77,12 @@ def locate_release(step: SnapshotStep) -> ClusterItem:
     return ClusterItem(step.cluster, "Release", step.namespace or "", step.release or "")
 
 
-def list_blamed_nodes(finding: Finding) -> list[ClusterItem]:
+def list_blamed_nodes(finding: FindingDraft) -> list[ClusterItem]:
     """Return the other Kubernetes nodes that a finding covers. Nodes with the same problem share one finding."""
     return [parse_key(finding.cluster, key) for key in finding.blames] if finding.kind == "Node" else []
 
 
-def locate_finding(finding: Finding) -> ClusterItem:
+def locate_finding(finding: FindingDraft) -> ClusterItem:
     """Return the item that a finding is about."""
     return ClusterItem(finding.cluster, finding.kind, finding.namespace or "", finding.name)
 
@@ -149,7 +149,7 @@ class DependencyGraph:
             return None
         return self._get_cluster(subject.cluster).find("Pod", subject.namespace, subject.name)
 
-    def list_nearest(self, finding: Finding) -> Iterator[ClusterItem]:
+    def list_nearest(self, finding: FindingDraft) -> Iterator[ClusterItem]:
         """Yield the items to examine first when looking for the cause of a finding.
 
         In order, these are the objects that the finding blames, the webhooks in its evidence, the dependencies of its

@@ -10,12 +10,12 @@ from collections.abc import Iterator
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.records.commands import parse_command
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import Snapshot
 
 
 @snapshot_rule
-def report_exposed_organizations(snapshot: Snapshot) -> Iterator[Finding]:
+def report_exposed_organizations(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report one finding per organization that combines all of its failed exposure checks and warnings."""
     exposures = (c for c in snapshot.checks if c.category == "exposure" and c.status in {"warning", "failed"})
     groups = group_pairs(((check.cluster, check.facts.get("organization", check.target)), check) for check in exposures)

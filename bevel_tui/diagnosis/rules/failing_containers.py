@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.finding import Pending, cluster_rule, end_sentence, locate, snapshot_rule
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN, compose_advice, load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -34,7 +34,7 @@ from bevel_tui.diagnosis.relations.rollouts import is_newly_ready, is_replaced
 from bevel_tui.diagnosis.rules.fallback_rules import HANDLED_EVENT_REASONS
 from bevel_tui.platforms.common.pod_policy import NODE_ROLE, find_purpose
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft, end_sentence
 from bevel_tui.records.objects import ContainerState, ContainerStatus, KubeEvent, Pod
 from bevel_tui.records.pods import RESOURCE_FIELDS
 from bevel_tui.records.remedy import Remedy
@@ -88,18 +88,18 @@ _SIGNALS = {
 
 
 @cluster_rule
-def report_failing_containers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_failing_containers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report containers that crash, run out of memory or cannot start (POD-CRASH, POD-INIT, POD-OOM, POD-START)."""
     # init containers may be waiting for keys or certificates that have not been created yet
     waiting_namespaces = {ref.namespace for ref in pending if ref.kind in {"Secret", "ConfigMap"}}
     for pod in snapshot.of("Pod"):
         for finding in _report_pod(snapshot, pod, TRIES):
             may_wait = finding.code == "POD-INIT" and pod.namespace in waiting_namespaces
-            yield finding.model_copy(update={"severity": "info"}) if may_wait else finding
+            yield replace(finding, severity="info") if may_wait else finding
 
 
 @snapshot_rule
-def report_failed_nodes(snapshot: Snapshot) -> Iterator[Finding]:
+def report_failed_nodes(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report a ledger node's container after its first failure, unless it may just be waiting for other objects."""
     for state in (state for network in snapshot.networks for state in _list_down_nodes(snapshot, network)):
         cluster = snapshot.cluster(state.cluster)
@@ -132,7 +132,7 @@ def _was_killed(snapshot: Snapshot, state: NodeState) -> bool:
     return cluster is not None and any(map(has_killed_container, list_node_pods(cluster, state)))
 
 
-def _report_pod(snapshot: ClusterSnapshot, pod: Pod, tries: int) -> list[Finding]:
+def _report_pod(snapshot: ClusterSnapshot, pod: Pod, tries: int) -> list[FindingDraft]:
     """Return at most one finding for a pod's failing containers.
 
     A container that only fails to connect to another container in the pod has the lowest priority, because the real
@@ -143,7 +143,9 @@ def _report_pod(snapshot: ClusterSnapshot, pod: Pod, tries: int) -> list[Finding
     return sorted(findings, key=lambda finding: states_failed_local_connection(finding.facts.quotation))[:1]
 
 
-def _report_container(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus, tries: int) -> Finding | None:
+def _report_container(
+    snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus, tries: int
+) -> FindingDraft | None:
     ended = _find_last_termination(container)
     was_refused = ended.reason in {"StartError", "ContainerCannotRun"} and not container.is_ready
     if was_refused or container.waiting.reason in {"RunContainerError", "StartError"}:
@@ -163,7 +165,7 @@ def _keeps_crashing(snapshot: ClusterSnapshot, pod: Pod, container: ContainerSta
     return container.waiting.reason == "CrashLoopBackOff" or not (container.running and container.is_ready)
 
 
-def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
+def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> FindingDraft:
     exit_code = _find_last_termination(container).exit_code
     log = read_log(snapshot, pod, container.name)
     lines = select_error_lines(log)
@@ -211,7 +213,7 @@ def _explain_crash(exit_code: int, lines: Sequence[str], warning: str) -> tuple[
     return " ".join(sentences) or reason, find_remedy(warning) or remedy
 
 
-def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerStatus) -> Finding:
+def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerStatus) -> FindingDraft:
     """Report POD-OOM for a container whose last run was OOM-killed."""
     container = status.name
     ended = _find_last_termination(status)
@@ -319,7 +321,7 @@ def _list_events(snapshot: ClusterSnapshot, pod: Pod, *reasons: str) -> list[Kub
     return [event for event in list_recent_events(snapshot, pod, "Pod") if event.reason in reasons]
 
 
-def _report_probe_kill(snapshot: ClusterSnapshot, pod: Pod, kill: re.Match[str]) -> Finding:
+def _report_probe_kill(snapshot: ClusterSnapshot, pod: Pod, kill: re.Match[str]) -> FindingDraft:
     failures = (event.message for event in _list_events(snapshot, pod, "Unhealthy"))
     own_failures = [message for message in failures if message.lower().startswith(kill["probe"])]
     result = f": {_extract_probe_result(own_failures[0])}" if own_failures else ""
@@ -415,7 +417,7 @@ _REPEATED_KILLS = 3
 
 
 @cluster_rule
-def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report POD-PROBE and POD-LIVENESS for running pods whose probes are failing."""
     for pod in snapshot.of("Pod"):
         if pod.phase != "Running" or pod.is_being_deleted:
@@ -428,15 +430,14 @@ def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
             if not pod.is_ready or is_newly_ready(snapshot, pod, _RECOVERY_SECONDS):
                 yield finding
             elif restarts >= _REPEATED_KILLS:
-                warning = finding.model_copy(update={"severity": "warning"})
-                yield warning.with_facts(replace(finding.facts, is_from_ready_pod=True))
+                yield replace(finding, severity="warning", facts=replace(finding.facts, is_from_ready_pod=True))
         elif ready.is_false:
             unready_for = age(snapshot, ready.changed_at)
             if unready_for >= UNREADY:
                 yield from _report_failing_probe(snapshot, pod, unready_for)
 
 
-def _report_failing_probe(snapshot: ClusterSnapshot, pod: Pod, unready_for: float) -> Iterator[Finding]:
+def _report_failing_probe(snapshot: ClusterSnapshot, pod: Pod, unready_for: float) -> Iterator[FindingDraft]:
     ready_paths = tuple(
         f"{{{one.name}}}" for one in pod.all_statuses if one.is_ready
     )  # matches field paths such as spec.containers{proxy}
@@ -471,7 +472,7 @@ def _extract_probe_result(message: str) -> str:
 
 
 @cluster_rule
-def report_sandbox_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_sandbox_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report POD-SANDBOX for pods that have no sandbox and a FailedCreatePodSandBox event."""
     for pod in snapshot.of("Pod"):
         if pod.phase != "Pending" or pod.is_being_deleted or pod.condition("PodReadyToStartContainers").is_true:
@@ -485,7 +486,7 @@ def report_sandbox_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 @cluster_rule
-def report_removed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_removed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report pods that were evicted (POD-EVICT) or are stuck terminating (POD-TERMINATING)."""
     for pod in snapshot.of("Pod"):
         if pod.phase == "Failed" and pod.status.text("reason") == "Evicted" and not is_replaced(snapshot, pod):
@@ -497,7 +498,7 @@ def report_removed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
             yield _report_terminating_pod(snapshot, pod, overdue)
 
 
-def _report_terminating_pod(snapshot: ClusterSnapshot, pod: Pod, overdue: float) -> Finding:
+def _report_terminating_pod(snapshot: ClusterSnapshot, pod: Pod, overdue: float) -> FindingDraft:
     finalizers = pod.meta.texts("finalizers")
     cause = f"Pod {pod.name} should have been deleted {overdue:.0f} s ago"
     remedy = (
@@ -524,7 +525,7 @@ _MINIMUM_MEMORY = 4 * 2**20
 
 
 @cluster_rule
-def report_tiny_memory_limits(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_tiny_memory_limits(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report POD-CFG for failing containers whose memory limit is so small that its unit is probably wrong.
 
     The container runtime's errors rarely mention memory in this case.

@@ -8,6 +8,7 @@ therefore create a finding for every object whose latest event is a warning or w
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import ClusterItem, locate
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
@@ -25,7 +26,7 @@ from bevel_tui.diagnosis.relations.rollouts import is_replaced
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, SECRET_STORES
 from bevel_tui.diagnosis.rules.dependencies import CERT_MANAGER_KINDS, ISSUERS, ROUTES, WORKLOADS
 from bevel_tui.diagnosis.rules.storage import has_requested_size
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import (
     KubeEvent,
     KubeObject,
@@ -92,13 +93,13 @@ _CORE_KINDS = ("Pod", "PersistentVolumeClaim", "Service", "Node", "Namespace", "
 _WATCHED = (*_CORE_KINDS, *WORKLOADS, *ROUTES, "Listener", "HelmRelease")
 
 
-def report_unrecognized_problems(snapshot: ClusterSnapshot) -> list[Finding]:
+def report_unrecognized_problems(snapshot: ClusterSnapshot) -> list[FindingDraft]:
     """Report warning events and error states for the networks' objects and the Kubernetes nodes."""
     findings = (*_report_warning_events(snapshot), *_report_error_conditions(snapshot), *_report_pod_states(snapshot))
     return [f for f in {f.id: f for f in findings}.values() if snapshot.covers(f.namespace) or f.kind == "Node"]
 
 
-def _report_warning_events(snapshot: ClusterSnapshot) -> Iterator[Finding]:
+def _report_warning_events(snapshot: ClusterSnapshot) -> Iterator[FindingDraft]:
     """Report EVENT for objects that are unhealthy or in an unknown state, and whose latest event is a warning."""
     for kind, obj in _list_warned_objects(snapshot):
         warning = _find_recent_warning(snapshot, obj, kind)
@@ -109,14 +110,12 @@ def _report_warning_events(snapshot: ClusterSnapshot) -> Iterator[Finding]:
             continue
         item = locate(snapshot, kind, obj)
         finding = _report_cluster_message("EVENT", item, f"{kind} {obj.name}", warning.reason, warning.message)
-        yield finding.model_copy(
-            update={"severity": "error" if (broken_for or 0.0) >= _ERROR_AFTER_SECONDS else "warning"}
-        )
+        yield replace(finding, severity="error" if (broken_for or 0.0) >= _ERROR_AFTER_SECONDS else "warning")
 
 
 def _report_cluster_message(
     code: str, item: ClusterItem, subject: str, reason: str, message: str, remedy: str | Remedy = ""
-) -> Finding:
+) -> FindingDraft:
     """Create a finding whose cause consists of `subject` followed by the cluster's own message."""
     message = message or reason
     cause = f"{subject}: {extract_core_message(message)}."
@@ -174,7 +173,7 @@ def _is_working(kind: str, obj: KubeObject) -> bool | None:
     return has_address(obj) if isinstance(obj, KubeService) and obj.type == "LoadBalancer" else None
 
 
-def _report_error_conditions(snapshot: ClusterSnapshot) -> Iterator[Finding]:
+def _report_error_conditions(snapshot: ClusterSnapshot) -> Iterator[FindingDraft]:
     """Report CONDITION for error states that have no specific rule.
 
     These include node problems, failed volume resizes, routes with errors, and failures in cert-manager and Secret
@@ -237,7 +236,7 @@ def _list_route_errors(snapshot: ClusterSnapshot, kind: str, route: KubeObject) 
         yield ObjectCondition({"type": "state", "status": "Error", "message": message})
 
 
-def _report_condition(item: ClusterItem, condition: ObjectCondition) -> Finding:
+def _report_condition(item: ClusterItem, condition: ObjectCondition) -> FindingDraft:
     remedy: str | Remedy = find_remedy(condition.message) or UNKNOWN_EVENT
     if item.kind == "Node":
         remedy = "Move the node's pods to other nodes (kubectl drain), then repair or replace the machine."
@@ -248,7 +247,7 @@ def _report_condition(item: ClusterItem, condition: ObjectCondition) -> Finding:
     return _report_cluster_message("CONDITION", item, subject, condition.reason or condition.type, message, remedy)
 
 
-def _report_pod_states(snapshot: ClusterSnapshot) -> Iterator[Finding]:
+def _report_pod_states(snapshot: ClusterSnapshot) -> Iterator[FindingDraft]:
     """Report POD-STATE for pods that are stuck in an unusual state.
 
     This covers containers that are waiting for an unrecognized reason, pods that their node rejected, and pods with an
@@ -272,7 +271,7 @@ def _report_pod_states(snapshot: ClusterSnapshot) -> Iterator[Finding]:
             )
 
 
-def _report_gated_pod(snapshot: ClusterSnapshot, pod: Pod, ready: ObjectCondition) -> Finding:
+def _report_gated_pod(snapshot: ClusterSnapshot, pod: Pod, ready: ObjectCondition) -> FindingDraft:
     problem = explain("ready", ready.message, pod)
     cause = f"The containers in pod {pod.name} are ready, but the pod is not: {problem.cause}."
     for gate in pod.conditions:
@@ -282,7 +281,7 @@ def _report_gated_pod(snapshot: ClusterSnapshot, pod: Pod, ready: ObjectConditio
     return locate(snapshot, "Pod", pod).report(problem.code, cause, problem.remedy, evidence=evidence)
 
 
-def _report_rejected_pod(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Finding]:
+def _report_rejected_pod(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[FindingDraft]:
     reason = pod.status.text("reason")
     message = pod.status.text("message")
     is_rejected = pod.phase == "Failed" and message and reason != "Evicted"

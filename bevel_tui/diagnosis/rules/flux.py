@@ -10,7 +10,7 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message, find_meaning
 from bevel_tui.diagnosis.object_fields import identify_object, quote
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import KubeObject, ObjectReference
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
@@ -63,7 +63,7 @@ def list_kustomizations(snapshot: ClusterSnapshot) -> list[ObjectRef]:
 
 
 @cluster_rule
-def report_flux_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_flux_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report FLUX-NOTREADY for objects with Ready=False, unless they are still progressing.
 
     If an object's source has failed, the source is reported as the cause.
@@ -120,7 +120,7 @@ def has_failed(obj: KubeObject) -> bool:
     return ready.is_false and ready.reason not in _PROGRESS
 
 
-def is_missing_underlying_error(finding: Finding) -> bool:
+def is_missing_underlying_error(finding: FindingDraft) -> bool:
     """Return whether a HelmRelease finding only shows which step failed, without the underlying error.
 
     In that case, the error is in the controller's log.
@@ -129,7 +129,7 @@ def is_missing_underlying_error(finding: Finding) -> bool:
     return is_release and has_no_remedy(finding) and ": " not in finding.facts.quotation
 
 
-def _report_failure(snapshot: ClusterSnapshot, kind: str, obj: KubeObject, blames: Sequence[str]) -> Finding:
+def _report_failure(snapshot: ClusterSnapshot, kind: str, obj: KubeObject, blames: Sequence[str]) -> FindingDraft:
     ready = obj.condition("Ready")
     message = ready.message or ready.reason
     # the Ready condition may only show that Flux has stopped retrying

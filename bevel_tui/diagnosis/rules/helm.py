@@ -35,7 +35,7 @@ from bevel_tui.diagnosis.rules.dependencies import list_missing, locate_release
 from bevel_tui.diagnosis.rules.not_yet_created import find_lost_organizations, find_organizations_with_keys, is_gone
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl, parse_command
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
@@ -62,7 +62,7 @@ _PENDING = {"pending-install", "pending-upgrade", "pending-rollback", "uninstall
 
 
 @cluster_rule
-def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report releases that are stuck in a pending state (HELM-PENDING) or have failed (HELM-FAILED)."""
     for release in snapshot.releases:
         item = ClusterItem(snapshot.cluster, "Release", release.namespace, release.name)
@@ -82,7 +82,7 @@ def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Itera
             yield _report_failed_release(item, release)
 
 
-def _report_failed_release(item: ClusterItem, release: ReleaseState) -> Finding:
+def _report_failed_release(item: ClusterItem, release: ReleaseState) -> FindingDraft:
     """Report HELM-FAILED, using Helm's description of the release as the cause.
 
     Deploying again repairs the release. If there are no other findings, the failure was transient.
@@ -118,7 +118,7 @@ def _choose_repair(release: ReleaseState, command: ShellCommand | None) -> Shell
 
 
 @snapshot_rule
-def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
+def report_missing_releases(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report HELM-MISSING if planned releases are missing and no deployment is running.
 
     Each organization that has also lost its keys gets its own error. The remaining releases share one finding per
@@ -137,7 +137,7 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
 
 def _report_missing_in_cluster(
     snapshot: Snapshot, network: NetworkFacts, cluster: ClusterSnapshot, refused: set[str]
-) -> Iterator[Finding]:
+) -> Iterator[FindingDraft]:
     """Report the network's missing releases in one cluster.
 
     `refused` lists the organizations that already have a finding about a refused deployment.
@@ -165,7 +165,7 @@ def _report_missing_steps(
     cluster: ClusterSnapshot,
     missing: Sequence[SnapshotStep],
     lost: Sequence[str],
-) -> Finding:
+) -> FindingDraft:
     """Create the HELM-MISSING finding for the releases that are missing from a cluster.
 
     `lost` lists the organizations in this cluster that must be restored from a backup.
@@ -205,7 +205,7 @@ def has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     return any(claim.namespace == step.namespace and claim.name.endswith(endings) for claim in claims)
 
 
-def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckResult) -> Finding:
+def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckResult) -> FindingDraft:
     """Report a refused deployment as HELM-MISSING on the first release that it blocks, or else as LEDGER-BLOCKED."""
     cluster = snapshot.cluster(refusal.cluster)
     organization = refusal.facts.get("organization")
@@ -242,7 +242,7 @@ def _has_no_release(snapshot: Snapshot, network: NetworkFacts, organization: str
 
 
 @snapshot_rule
-def report_failed_run(snapshot: Snapshot) -> Iterator[Finding]:
+def report_failed_run(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report RUN-FAILED if the last deployment failed and at least one planned release is still missing.
 
     Once all releases are installed, the failure is no longer relevant.
@@ -286,7 +286,7 @@ def _find_failed_step(
     return first_missing
 
 
-def _report_lost_organization(missing: Sequence[SnapshotStep]) -> Finding:
+def _report_lost_organization(missing: Sequence[SnapshotStep]) -> FindingDraft:
     first = missing[0]
     return locate_release(first).report(
         "HELM-MISSING",
@@ -299,7 +299,7 @@ def _report_lost_organization(missing: Sequence[SnapshotStep]) -> Finding:
 
 
 @snapshot_rule
-def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
+def report_deleted_objects(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report HELM-GONE for objects that were deleted after they were deployed.
 
     There is one finding per release, and one for each Secret that the deployment creates from the preset, such as image
@@ -338,7 +338,7 @@ def _list_deleted_objects(cluster: ClusterSnapshot, step: SnapshotStep) -> list[
 
 def _report_incomplete_release(
     network: str, release: ReleaseState, first: ClusterItem, *others: ClusterItem
-) -> Finding:
+) -> FindingDraft:
     remedy = Remedy(_RECREATE, bevel_tui_command(network))
     if release.network is None:  # a deployment does not repair releases that another tool installed
         remedy = advise_rollback(release.name, release.namespace, release.revision)
@@ -356,7 +356,7 @@ _RESULT_GRACE_SECONDS = 60.0
 
 
 @snapshot_rule
-def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
+def report_jobs_without_result(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report JOB-NO-RESULT if a release's Jobs have completed without leaving the objects they should create.
 
     If the organization has keys, the objects must have been deleted, which is JOB-RESULT-GONE. A StatefulSet then also
@@ -394,7 +394,7 @@ def _find_creator(cluster: ClusterSnapshot, step: SnapshotStep, *, has_keys: boo
     return None
 
 
-def _report_missing_result(step: SnapshotStep, creator: ClusterItem, result: ClusterItem) -> Finding:
+def _report_missing_result(step: SnapshotStep, creator: ClusterItem, result: ClusterItem) -> FindingDraft:
     title = f"{result.kind} {result.name}"
     return creator.report(
         "JOB-NO-RESULT",
@@ -407,7 +407,7 @@ def _report_missing_result(step: SnapshotStep, creator: ClusterItem, result: Clu
 
 def _report_deleted_result(
     snapshot: Snapshot, network: str, step: SnapshotStep, creator: ClusterItem, result: ClusterItem
-) -> Finding:
+) -> FindingDraft:
     """Create the JOB-RESULT-GONE finding, with the remedies that `deploy` would apply or suggest."""
     title = f"{result.kind} {result.name}"
     refusals = list_deploy_refusals(snapshot, network)

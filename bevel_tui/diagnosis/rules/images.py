@@ -23,7 +23,7 @@ from bevel_tui.diagnosis.object_fields import (
     quote,
 )
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import ContainerStatus, KubeEvent, Pod
 from bevel_tui.records.remedy import Explanation, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -39,7 +39,7 @@ _TRANSIENT_SECONDS = 300.0
 
 
 @cluster_rule
-def report_image_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_image_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report containers that are waiting because their image cannot be pulled or used.
 
     The waiting reasons are ErrImagePull, ImagePullBackOff, ImageInspectError, InvalidImageName and ErrImageNeverPull.
@@ -55,7 +55,7 @@ def report_image_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
             yield _report_unusable_image(snapshot, pod, container)
 
 
-def _report_unusable_image(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
+def _report_unusable_image(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> FindingDraft:
     image = repr(quote(_get_image(pod, container)))
     reason = container.waiting.reason
     problem = f"the image {image} is not on its node, and its imagePullPolicy is Never"
@@ -91,7 +91,7 @@ def _advise_on_response(response: re.Match[str]) -> str:
     return f"{response['host']} returns {response['status']}. Check the registry's status, and try again later."
 
 
-def _report_failed_pull(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Finding:
+def _report_failed_pull(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> FindingDraft:
     image = _get_image(pod, container)
     events = _list_pull_errors(snapshot, pod, image)
     texts = [*(event.message for event in events), container.waiting.message]

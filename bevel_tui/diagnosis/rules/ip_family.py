@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.preflight.facts import read_snapshot
 from bevel_tui.diagnosis.preflight.ip_family import check_ip_family
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: how long a pod may take to become ready
@@ -17,7 +17,7 @@ _STARTUP_SECONDS = 120.0
 
 
 @cluster_rule
-def report_ipv6_only(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_ipv6_only(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report CLUSTER-IPV6 if the cluster is IPv6-only and a running pod is not ready.
 
     A network that works in such a cluster does not need a warning.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
@@ -11,14 +12,14 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.rules.cluster_rules import report_name_server
 from bevel_tui.diagnosis.rules.network_policies import list_policies_blocking_dns
 from bevel_tui.records.commands import bevel_tui_command
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 ISOLATED = "LEDGER-ISOLATED"
 
 
 @snapshot_rule
-def report_isolated_nodes(snapshot: Snapshot) -> Iterator[Finding]:
+def report_isolated_nodes(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report LEDGER-ISOLATED for each node without peers, unless a partition explains it."""
     for network in snapshot.networks:
         health = evaluate_health(snapshot, network)
@@ -26,7 +27,7 @@ def report_isolated_nodes(snapshot: Snapshot) -> Iterator[Finding]:
         for broken in health.broken_links:
             if broken.link == "peers" and broken.state.pod and broken.state.cluster not in cut_off:
                 finding = _report_isolation(network, broken.state)
-                yield finding.model_copy(update={"blames": tuple(_list_blocking_policies(snapshot, broken.state))})
+                yield replace(finding, blames=tuple(_list_blocking_policies(snapshot, broken.state)))
 
 
 def _list_blocking_policies(snapshot: Snapshot, state: NodeState) -> Iterator[str]:
@@ -36,7 +37,7 @@ def _list_blocking_policies(snapshot: Snapshot, state: NodeState) -> Iterator[st
             yield from (f"NetworkPolicy/{pod.namespace}/{name}" for name in list_policies_blocking_dns(cluster, pod))
 
 
-def _report_isolation(network: NetworkFacts, state: NodeState) -> Finding:
+def _report_isolation(network: NetworkFacts, state: NodeState) -> FindingDraft:
     pod = ClusterItem(state.cluster, "Pod", state.node.namespace, state.pod)
     if state.has_received_block:
         cause = f"Node {state.node} has lost all its peers."
@@ -54,7 +55,7 @@ def _report_isolation(network: NetworkFacts, state: NodeState) -> Finding:
 
 
 @snapshot_rule
-def report_dns_failures(snapshot: Snapshot) -> Iterator[Finding]:
+def report_dns_failures(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report CLUSTER-DNS without the usual grace period if the cluster's nodes have already lost contact."""
     affected = {name for network in snapshot.networks for name in evaluate_health(snapshot, network).dns_failures}
     for cluster in snapshot.clusters:

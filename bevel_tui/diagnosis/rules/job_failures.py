@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import age, identify_object, list_job_pods, quote
 from bevel_tui.diagnosis.rules.failing_containers import report_memory_kill
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import Pod, Workload
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -25,14 +25,14 @@ _REASONS = {
 
 
 @cluster_rule
-def report_failed_jobs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_failed_jobs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report Jobs that have the Failed condition (BackoffLimitExceeded, DeadlineExceeded or PodFailurePolicy)."""
     for job in snapshot.of("Job"):
         if job.condition("Failed").is_true:
             yield _report_failed_job(snapshot, job)
 
 
-def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> Finding:
+def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> FindingDraft:
     failed = job.condition("Failed")
     pods = list_job_pods(snapshot, job.namespace, job.name)
     reason = failed.reason or "Failed"
@@ -60,7 +60,7 @@ def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> Finding:
     )
 
 
-def _find_memory_kill(snapshot: ClusterSnapshot, pods: list[Pod]) -> Finding | None:
+def _find_memory_kill(snapshot: ClusterSnapshot, pods: list[Pod]) -> FindingDraft | None:
     """Return a POD-OOM finding if a container in any of these pods was OOM-killed.
 
     The container rules skip finished pods, and a killed process does not log a reason, so Jobs need their own check.
@@ -77,7 +77,7 @@ _SIDECAR_GRACE_SECONDS = 120.0
 
 
 @cluster_rule
-def report_lingering_sidecars(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_lingering_sidecars(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report JOB-HELD if a Job's containers have succeeded, but an injected sidecar is still running."""
     for pod in snapshot.of("Pod"):
         job = pod.owner

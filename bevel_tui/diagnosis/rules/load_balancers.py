@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import partial
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
@@ -29,7 +30,7 @@ from bevel_tui.diagnosis.preflight.load_balancer import (
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program
 from bevel_tui.records.checks import SERVICE_TYPE_FACT
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
@@ -47,7 +48,7 @@ METALLB_KINDS = ("IPAddressPool", *_ADVERTISEMENTS)
 
 
 @cluster_rule
-def report_pending_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_pending_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report SVC-LBPEND for load balancers that have no address.
 
     A finding requires either an error from the controller, or two minutes without any report from it.
@@ -64,7 +65,7 @@ def report_pending_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Ite
             yield _report_silent_balancer(snapshot, service, effect)
 
 
-def _report_silent_balancer(snapshot: ClusterSnapshot, service: KubeService, effect: str) -> Finding:
+def _report_silent_balancer(snapshot: ClusterSnapshot, service: KubeService, effect: str) -> FindingDraft:
     report = partial(locate(snapshot, "Service", service).report, "SVC-LBPEND")
     ref = ObjectRef("v1", "Service", service.name, service.namespace)
     evidence = _list_scheduling_errors(snapshot, ref)
@@ -82,7 +83,7 @@ def _report_silent_balancer(snapshot: ClusterSnapshot, service: KubeService, eff
 
 
 @snapshot_rule
-def report_wrong_service_types(snapshot: Snapshot) -> Iterator[Finding]:
+def report_wrong_service_types(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report SVC-LBPEND for a gateway that has no address because its Service is of the wrong type."""
     for check in snapshot.checks:
         cluster = snapshot.cluster(check.cluster)
@@ -118,7 +119,7 @@ def _list_balancer_errors(snapshot: ClusterSnapshot, service: KubeService) -> li
 
 
 @cluster_rule
-def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report SVC-NONODE for load balancers that have an address, if every node is excluded from load balancing.
 
     `diagnose` shows this finding only if it explains another problem, because some controllers ignore the exclusion
@@ -138,7 +139,7 @@ def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) 
 
 
 @cluster_rule
-def report_outdated_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_outdated_balancers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report SVC-LBSYNC for load balancers that have an address, but whose most recent update failed.
 
     `diagnose` shows this finding only if it explains another problem, because the previous settings often still work.
@@ -151,7 +152,7 @@ def report_outdated_balancers(snapshot: ClusterSnapshot, pending: Pending) -> It
         if newest and newest.type == "Warning":
             effect = f"The load balancer for Service {service.name} cannot be updated"
             finding = report_message("balancer", snapshot, service, newest.message, effect)
-            yield finding.model_copy(update={"code": "SVC-LBSYNC", "severity": BY_CODE["SVC-LBSYNC"].severity})
+            yield replace(finding, code="SVC-LBSYNC", severity=BY_CODE["SVC-LBSYNC"].severity)
 
 
 def _list_scheduling_errors(snapshot: ClusterSnapshot, service: ObjectRef) -> list[str]:
@@ -166,7 +167,7 @@ def _list_scheduling_errors(snapshot: ClusterSnapshot, service: ObjectRef) -> li
 
 
 @cluster_rule
-def report_unannounced_addresses(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_unannounced_addresses(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report SVC-NOTRAFFIC if MetalLB has address pools but no advertisements.
 
     `diagnose` shows this finding only if it explains another problem, because something else may announce the
@@ -186,7 +187,7 @@ def report_unannounced_addresses(snapshot: ClusterSnapshot, pending: Pending) ->
 
 
 @cluster_rule
-def report_http_probes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_http_probes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report SVC-NOTRAFFIC if Azure's health probe requests ``/``, for which gateways return 404.
 
     `diagnose` shows this finding only if it explains another problem, because a route may serve that path.

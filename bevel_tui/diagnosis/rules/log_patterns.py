@@ -9,9 +9,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from functools import cache
 
-from bevel_tui.diagnosis.finding import Pending, cluster_rule, extend_cause, locate
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -36,7 +37,7 @@ from bevel_tui.diagnosis.rules.stalled_containers import OVERDUE
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
 from bevel_tui.platforms.registry import log_patterns
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Clue, Facts, FindingDraft
 from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -73,7 +74,7 @@ def list_log_entries() -> tuple[Entry, ...]:
 
 
 @cluster_rule
-def report_log_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_log_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report known problems in the logs of failing containers."""
     for pod in snapshot.of("Pod") if snapshot.logs else ():
         for container in pod.all_statuses:
@@ -82,7 +83,7 @@ def report_log_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
                 yield from _report_failing_log(snapshot, pod, container)
 
 
-def _report_failing_log(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Iterator[Finding]:
+def _report_failing_log(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> Iterator[FindingDraft]:
     tries = _count_failures(snapshot, pod, container)
     known = _find_log_pattern(read_log(snapshot, pod, container.name)) if tries else None
     if known is None or _is_caused_by_other_container(pod, container.name, known[1].string):
@@ -91,7 +92,7 @@ def _report_failing_log(snapshot: ClusterSnapshot, pod: Pod, container: Containe
     # these problems resolve once the server is available, so the first few failed attempts are normal
     may_be_transient = finding.code == "VLT-NET" or is_transient_connection_code(finding.code)
     is_transient = may_be_transient and (tries < TRIES or _is_target_replaced(snapshot, finding))
-    yield finding.model_copy(update={"severity": "info"}) if is_transient else finding
+    yield replace(finding, severity="info") if is_transient else finding
 
 
 def _is_caused_by_other_container(pod: Pod, container: str, line: str) -> bool:
@@ -104,7 +105,7 @@ def _is_caused_by_other_container(pod: Pod, container: str, line: str) -> bool:
     return has_failing_neighbour and states_failed_local_connection(line)
 
 
-def _is_target_replaced(snapshot: ClusterSnapshot, finding: Finding) -> bool:
+def _is_target_replaced(snapshot: ClusterSnapshot, finding: FindingDraft) -> bool:
     services = (blamed.split("/") for blamed in finding.blames if blamed.startswith("Service/"))
     return any(is_rolling_out(snapshot, namespace, name) for _, namespace, name in services)
 
@@ -174,7 +175,7 @@ _ADDRESS = LazyRegex(r"\b(?:[\w-]+\.)+(?!go:|java:|rs:)[\w-]+:\d{2,5}\b")
 
 def _report_log_match(
     snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus, entry: Entry, match: re.Match[str]
-) -> Finding:
+) -> FindingDraft:
     line = match.string
     target = _find_target(entry, match)
     described = match.groupdict().get("file") or target
@@ -201,7 +202,7 @@ def _report_log_match(
         blames=_list_blamed_objects(snapshot, pod, entry.code, target),
         facts=Facts(quotation=quotation or quote(extract_message(line)), problem=problem),
     )
-    return extend_cause(finding, details) if details else finding
+    return finding.add(Clue(details))
 
 
 def _quote_log(lines: tuple[str, ...], match: re.Match[str]) -> tuple[str, str]:

@@ -16,7 +16,7 @@ from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule
 from bevel_tui.diagnosis.object_fields import list_mounted_objects, workload_of
 from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
 from bevel_tui.records.commands import ShellCommand, build_rollback, kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.kubernetes.changed_objects import (
     ADDED,
@@ -43,7 +43,7 @@ _GATEWAY_KINDS = {*_ROUTING_KINDS, *_WORKLOAD_RELATED_KINDS, "ServiceAccount", "
 
 
 @cluster_rule
-def report_changed_objects(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_changed_objects(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report each changed object, with the command that restores it."""
     for change in snapshot.changed:
         if not _has_own_rule(snapshot, change) and not _is_harmless_limit_increase(snapshot, change):
@@ -58,7 +58,7 @@ def _has_own_rule(snapshot: ClusterSnapshot, change: ChangedObject) -> bool:
     return change.fields == ("replicas",) and obj is not None and obj.spec.get("replicas") == 0
 
 
-def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
+def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> FindingDraft:
     clause = describe_change(change, snapshot.now)
     if change.fields == (CREATED,):
         problem = f"{name_object(change)} is not part of any release"

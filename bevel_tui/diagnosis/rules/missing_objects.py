@@ -24,7 +24,7 @@ from bevel_tui.diagnosis.object_fields import (
     split_key,
 )
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeEvent, Pod
 from bevel_tui.records.remedy import Explanation, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, object_key
@@ -48,7 +48,7 @@ _CHECK_INSTALLATION_GUIDE = (
 
 
 @cluster_rule
-def report_configuration_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_configuration_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report containers that are waiting with the reason CreateContainerConfigError or CreateContainerError.
 
     The problem is not treated as permanent while the step that creates the missing object is still running.
@@ -77,7 +77,7 @@ def _advise_on_credentials(snapshot: ClusterSnapshot, pod: Pod, kind: str, secre
 
 def _report_configuration_error(
     snapshot: ClusterSnapshot, pending: Pending, pod: Pod, container: str, message: str
-) -> Finding:
+) -> FindingDraft:
     problem, blames = _explain_configuration_error(snapshot, pod, message)
     waits = any(may_be_created(pending, kind, name, pod.namespace) for kind, _, name in map(split_key, blames))
     waited = age(snapshot, pod.condition("PodScheduled").changed_at or pod.status.time("startTime"))
@@ -134,7 +134,7 @@ _MOUNTED = {"Pulling", "Pulled", "Created", "Started"}
 
 
 @cluster_rule
-def report_missing_accounts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_accounts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report SA-MISSING for workloads that cannot create pods because their ServiceAccount does not exist."""
     for kind, workload, events in list_failed_creations(snapshot):
         match = MISSING_ACCOUNT.search_lines(event.message for event in events)
@@ -166,7 +166,7 @@ def _list_volume_events(snapshot: ClusterSnapshot, pod: Pod) -> list[KubeEvent]:
 
 
 @cluster_rule
-def report_volume_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_volume_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report MOUNT-FAIL and POD-ATTACH for pending pods with recent volume errors."""
     for pod in snapshot.of("Pod"):
         if pod.phase == "Pending" and not pod.is_being_deleted:
@@ -175,7 +175,7 @@ def report_volume_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
                 yield finding
 
 
-def _report_volume_error(snapshot: ClusterSnapshot, pod: Pod) -> Finding | None:
+def _report_volume_error(snapshot: ClusterSnapshot, pod: Pod) -> FindingDraft | None:
     waited = age(snapshot, pod.condition("PodScheduled").changed_at)
     if waited < _VOLUME_GRACE_SECONDS or pod.condition("PodReadyToStartContainers").is_true:
         return None
@@ -191,7 +191,7 @@ def _report_volume_error(snapshot: ClusterSnapshot, pod: Pod) -> Finding | None:
 
 
 @cluster_rule
-def report_missing_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report PVC-MISSING if a pod cannot be scheduled because its claim does not exist."""
     for pod in snapshot.of("Pod"):
         scheduled = pod.condition("PodScheduled")
@@ -230,7 +230,7 @@ def _is_stateful_set_claim(snapshot: ClusterSnapshot, pod: Pod, claim: str) -> b
 
 
 @cluster_rule
-def report_missing_volume_sources(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_volume_sources(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report POD-MOUNT for pods that are waiting to mount a missing Secret or ConfigMap."""
     for pod in snapshot.of("Pod"):
         if pod.has_ended or not _is_being_created(pod):

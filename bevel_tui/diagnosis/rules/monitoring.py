@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, locate
 from bevel_tui.platforms.common.monitoring.monitoring_chart import NAME, RELEASE
 from bevel_tui.records.commands import ShellCommand, kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeObject, matches_selector
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -19,7 +19,7 @@ _SELECTED_KINDS = {
 
 
 @cluster_rule
-def report_unselected_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_unselected_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report MON-SELECTOR if no Prometheus in the cluster selects an organization's ServiceMonitor or PrometheusRule.
 
     Each organization is reported only once.
@@ -45,7 +45,7 @@ def report_unselected_monitors(snapshot: ClusterSnapshot, pending: Pending) -> I
 
 
 @cluster_rule
-def report_missing_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_monitors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report MON-MISSING for a monitoring release that was installed before the Prometheus operator."""
     if not snapshot.of("Prometheus") or not snapshot.knows("ServiceMonitor"):
         return

@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.object_fields import find_selecting_service, find_service_pods
 from bevel_tui.reachability.trace.policies import PolicySet, find_container_port, is_dns_allowed, is_restricting
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -19,7 +19,7 @@ _PEER_PORT_NAMES = ("rlpx", "pc-p2p", "p2p")
 
 
 @cluster_rule
-def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_isolated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report NET-POLICY for policies that block all incoming connections to pods behind a Service."""
     isolated: dict[tuple[str | None, str], tuple[KubeObject, list[str]]] = {}
     has_closed_policy = not all(policy.spec.flag("ingress") for policy in snapshot.of("NetworkPolicy"))
@@ -46,7 +46,7 @@ def _find_isolating_policy(snapshot: ClusterSnapshot, pod: Pod) -> KubeObject | 
 
 
 @cluster_rule
-def report_blocked_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_blocked_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report NET-EGRESS for policies that block DNS queries from the pods they select."""
     for policy in snapshot.of("NetworkPolicy"):
         if not is_restricting(policy, "Egress") or is_dns_allowed(policy):
@@ -70,7 +70,9 @@ def list_policies_blocking_dns(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[
         yield from (policy.name for policy in policies)
 
 
-def report_blocked_gateway(snapshot: ClusterSnapshot, gateway_namespace: str, service: KubeService) -> Finding | None:
+def report_blocked_gateway(
+    snapshot: ClusterSnapshot, gateway_namespace: str, service: KubeService
+) -> FindingDraft | None:
     """Report NET-POLICY if policies block connections from the gateway's namespace to all of a Service's ready pods."""
     pods = [pod for pod in find_service_pods(snapshot, service) if pod.is_ready]
     policies_by_pod = [_read_policies(snapshot).list_closing(pod, namespace=gateway_namespace) for pod in pods]
@@ -85,7 +87,7 @@ def report_blocked_gateway(snapshot: ClusterSnapshot, gateway_namespace: str, se
     )
 
 
-def report_closed_peer_port(snapshot: ClusterSnapshot, service: KubeService) -> Finding | None:
+def report_closed_peer_port(snapshot: ClusterSnapshot, service: KubeService) -> FindingDraft | None:
     """Report NET-POLICY if the policies for a node's pods allow some connections, but none to its p2p port."""
     peer_ports = [port.value("targetPort") or port.value("port") for port in service.ports if _is_peer_port(port)]
     for pod in find_service_pods(snapshot, service):

@@ -27,7 +27,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.reachability.trace.elimination import ConnectionFault
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Clue, Facts, FindingDraft
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.text.enumerations import join_names
@@ -112,7 +112,7 @@ _LOOKUP_ERRORS = {
 
 
 @snapshot_rule
-def report_health(snapshot: Snapshot) -> Iterator[Finding]:
+def report_health(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report ledgers that are not accepting transactions, and broken links that no Kubernetes object reveals."""
     for network in snapshot.networks:
         health = evaluate_health(snapshot, network)
@@ -130,7 +130,7 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
             yield _report_rounds(network, health)
 
 
-def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[Finding]:
+def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[FindingDraft]:
     are_requests_explained = health.stopped or health.is_split or health.stuck_pools or health.packet_losses
     for broken in health.broken_links:
         state = broken.state
@@ -167,14 +167,14 @@ def _report_at(
     remedy: str,
     command: ShellCommand | None,
     evidence: Iterable[str],
-) -> Finding:
+) -> FindingDraft:
     """Create a finding about a ledger node or a whole network, located in the cluster and namespace of `state`."""
     ledger = ClusterItem(state.cluster, "Ledger", state.node.namespace, name)
     cause = clause[0].upper() + clause[1:]
     return ledger.report(code, f"{cause}.", remedy, command=command, evidence=list(evidence)[:_MAX_EVIDENCE_LINES])
 
 
-def _report_hang(snapshot: Snapshot, state: NodeState) -> Iterator[Finding]:
+def _report_hang(snapshot: Snapshot, state: NodeState) -> Iterator[FindingDraft]:
     """Report POD-HUNG for a node whose pod is running but not responding.
 
     If the node was not queried directly, it counts as hung when its pod is no longer ready and checks against its hosts
@@ -195,7 +195,7 @@ def _report_hang(snapshot: Snapshot, state: NodeState) -> Iterator[Finding]:
         yield _locate_pod(state).report(HUNG, cause, _RESTART, command=command, evidence=evidence, facts=facts)
 
 
-def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> Finding:
+def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> FindingDraft:
     """Report POD-PROBE for a node that was ready before, but is now failing its readiness probe.
 
     The general pod rule allows time for a slow start. This node has already been working and its clients are failing,
@@ -214,7 +214,7 @@ def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> Finding:
     )
 
 
-def is_pod_unreachable_from_gateway(finding: Finding) -> bool:
+def is_pod_unreachable_from_gateway(finding: FindingDraft) -> bool:
     """Return whether a finding is about a node that responds directly, but that its gateway cannot reach.
 
     Such a finding is relevant only if no Kubernetes object explains the problem.
@@ -238,7 +238,7 @@ def _is_unreachable_from_gateway(snapshot: Snapshot, state: NodeState, check_cod
     return any(f"{node.release}_" in line and LOST_BACKEND.search(line) for line in lines)
 
 
-def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, broken: BrokenLink) -> Finding:
+def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, broken: BrokenLink) -> FindingDraft:
     state = broken.state
     code, remedy, subcommand = _LINK_REMEDIES[broken.link]
     clause = broken.reason if code in {"LEDGER-REQUESTS", "LEDGER-AHEAD", "LEDGER-FORK"} else f"Node {broken.reason}"
@@ -265,10 +265,10 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     command = bevel_tui_command(network.name, subcommand) if subcommand else None
     evidence = [broken.error, *_list_node_evidence([state] if code == "LEDGER-REQUESTS" else [state, *others])]
     finding = _report_at(state, code, state.node.release, clause, remedy, command, evidence)
-    finding = finding.with_facts(replace(finding.facts, quotation=f"{finding.facts.quotation} {error}".strip()))
+    finding = finding.add(Clue(quotation=error))
     if broken.link == "blocks" and state.node.organization in health.blocked:
-        return finding.model_copy(update={"severity": "error"})
-    return finding.model_copy(update={"severity": "warning"}) if broken.is_unconfirmed else finding
+        return replace(finding, severity="error")
+    return replace(finding, severity="warning") if broken.is_unconfirmed else finding
 
 
 def _is_connected_across_clusters(health: Health, state: NodeState) -> bool:
@@ -307,7 +307,7 @@ def _list_logged_problems(snapshot: Snapshot, state: NodeState) -> list[str]:
     return [line for key, log in logs if key.startswith(prefix) for line in log if is_problem_line(line)]
 
 
-def _report_failed_relays(network: NetworkFacts, health: Health) -> Iterator[Finding]:
+def _report_failed_relays(network: NetworkFacts, health: Health) -> Iterator[FindingDraft]:
     """Report the relayed queries that failed for a reason other than a lost connection, once for each reason."""
     errors = {(*one.failure.organizations, one.failure.error): one for one in list_unexplained_relays(health)}
     findings = []
@@ -356,7 +356,7 @@ def _advise_on_timeouts(health: Health) -> str:
     return "New connections work, so a peer is too slow to respond. Check the peers' logs and load. To query each chaincode, run:"
 
 
-def _report_partition(network: NetworkFacts, health: Health) -> Finding:
+def _report_partition(network: NetworkFacts, health: Health) -> FindingDraft:
     """Report a network partition. Only a failed connection suggests a firewall."""
     clusters = {state.node.organization: state.cluster for state in health.nodes}
     directions = health.cuts or {(clusters[source], clusters.get(target)) for source, target in health.unreached}
@@ -406,7 +406,7 @@ def _advise_on_partition(nodes: Sequence[NodeState], faults: Sequence[Connection
     return f"{remedy} {_SUGGEST_CHECK}"
 
 
-def _report_stuck_pools(network: NetworkFacts, health: Health) -> Finding:
+def _report_stuck_pools(network: NetworkFacts, health: Health) -> FindingDraft:
     clause = "The nodes keep losing their connections, and only empty blocks are getting through"
     evidence = [describe_stuck_pools(health.stuck_pools)]
     if health.stopped:
@@ -421,7 +421,7 @@ def _report_stuck_pools(network: NetworkFacts, health: Health) -> Finding:
     return _report_at(health.stuck_pools[0], PARTITION, network.name, clause, remedy, command, evidence)
 
 
-def _report_packet_loss(network: NetworkFacts, health: Health) -> Finding:
+def _report_packet_loss(network: NetworkFacts, health: Health) -> FindingDraft:
     loss = health.packet_losses[0]
     place = next((state for state in health.nodes if state.cluster == loss.source), health.nodes[0])
     clause = f"{loss}: {loss.connections.retransmitting} of {loss.connections.total} TCP connections to {loss.address} are retransmitting"
@@ -439,7 +439,7 @@ def _list_retransmissions(health: Health) -> Iterator[str]:
         yield f"{loss.source}: {counts.retransmitting} of {counts.total} connections to the gateway in {loss.target} are retransmitting"
 
 
-def _report_rounds(network: NetworkFacts, health: Health) -> Finding:
+def _report_rounds(network: NetworkFacts, health: Health) -> FindingDraft:
     voters = [state for state in health.nodes if state.node.role == "validator"]
     place = next(state for state in voters if state.figures)
     clause = "The validators have regained their quorum, but their round timeouts grew during the outage"
@@ -457,7 +457,7 @@ def _advise_on_rounds(voters: Sequence[NodeState]) -> str:
     return f"{remedy} To restart them, deploy again:"
 
 
-def _report_outage(network: NetworkFacts, health: Health) -> Finding:
+def _report_outage(network: NetworkFacts, health: Health) -> FindingDraft:
     reporting = [state for state in health.nodes if state.figures]
     reporting.sort(key=lambda state: state.node.role != "validator")
     place = (health.failed_nodes or reporting or health.nodes)[0] if health.stopped else health.broken_links[0].state
@@ -467,7 +467,7 @@ def _report_outage(network: NetworkFacts, health: Health) -> Finding:
         place, OUTAGE, network.name, f"No transactions are accepted: {health.reason}", remedy, command, evidence
     )
     blames = tuple(f"@{s.cluster}/{key}" for s in health.failed_nodes if s.state == "down" for key in s.workloads)
-    return finding.model_copy(update={"blames": blames})
+    return replace(finding, blames=blames)
 
 
 def _advise_on_outage(network: NetworkFacts, health: Health, place: NodeState) -> tuple[str, ShellCommand | None]:

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from fnmatch import fnmatch
 from functools import partial
 
 from bevel_tui.diagnosis.catalogue import list_codes
-from bevel_tui.diagnosis.finding import ClusterItem, advise_rollback, extend_cause, propose_remedy, snapshot_rule
+from bevel_tui.diagnosis.finding import ClusterItem, advise_rollback, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNOWN
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -25,8 +26,8 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channels, select_majority_ledger
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.records.checks import CheckResult, split_target
-from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl, parse_command
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
+from bevel_tui.records.findings import Clue, FindingDraft
 from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot, object_key
 from bevel_tui.records.trace import LOST, UNCONNECTED
@@ -108,7 +109,7 @@ _MAX_QUOTED_FAILURES = 3
 
 
 @snapshot_rule
-def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
+def report_failed_checks(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report one finding for each object with failed checks.
 
     Skipped checks are ignored, because a failed check already explains them. Hostnames in the same domain usually share
@@ -129,19 +130,18 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
         policy_keys = (f"NetworkPolicy/{policy.namespace}/{policy.name}" for policy in policies)
         yield from policies
         secret_keys = _list_expired_secrets(snapshot, results[0])
-        yield finding.model_copy(update={"blames": (*finding.blames, *policy_keys, *secret_keys)})
+        yield finding.add(Clue(blames=(*policy_keys, *secret_keys)))
 
 
-def _report_failures(snapshot: Snapshot, code: str, subject: ClusterItem, results: list[CheckResult]) -> Finding:
+def _report_failures(snapshot: Snapshot, code: str, subject: ClusterItem, results: list[CheckResult]) -> FindingDraft:
     """Report the cause that the trace names or, without one, what the error itself shows."""
     faults = (fault for network in snapshot.networks for fault in evaluate_health(snapshot, network).faults)
     suspects = next((fault.suspects for fault in faults if fault.failure.check == results[0]), ())
     first = infer_trace(snapshot, results[0], suspects)
-    finding = _report_results(snapshot, code, subject, [first, *results[1:]]).model_copy(update={"trace": first.trace})
+    finding = replace(_report_results(snapshot, code, subject, [first, *results[1:]]), trace=first.trace)
     if first.trace is None or not first.trace.cause:
-        return _refine_remedy(snapshot, finding, first)
-    finding = propose_remedy(finding, finding.advice, Basis.TRACE)
-    return finding.model_copy(update={"cause": first.trace.cause, "evidence": (finding.cause, *finding.evidence)})
+        return finding.add(_refine_remedy(snapshot, finding, first))
+    return finding.add(Clue(first.trace.cause, finding.advice, Basis.TRACE, evidence=(finding.cause,), is_cause=True))
 
 
 def _list_waiting_clusters(snapshot: Snapshot) -> set[str]:
@@ -151,12 +151,12 @@ def _list_waiting_clusters(snapshot: Snapshot) -> set[str]:
     return {endpoint.cluster for network in snapshot.networks for endpoint in network.endpoints} - in_use
 
 
-def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results: list[CheckResult]) -> Finding:
+def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results: list[CheckResult]) -> FindingDraft:
     first = results[0]
     names = tuple(dict.fromkeys(result.target for result in results))
     cause = _describe_failure(first, subject, len(names))
     more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"] if len(names) > 1 else []
-    remedy = Remedy(first.remedy or "") or NO_REMEDY + " Check the logs of the components involved."
+    remedy = first.advice or NO_REMEDY + " Check the logs of the components involved."
     last_lines = _read_last_lines(snapshot, subject) if code in _STALLED_CODES else ()
     if last_lines:
         sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
@@ -167,7 +167,7 @@ def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results
         code,
         cause,
         remedy,
-        command=parse_command(first.command),
+        command=first.advice.command,
         evidence=(*first.evidence, *more, *last_lines),
         severity=None if any(result.status == "failed" for result in results) else "warning",
         blames=_list_blames(subject),
@@ -185,22 +185,22 @@ def _describe_failure(result: CheckResult, subject: ClusterItem, name_count: int
     return f"{summary}." if summary.startswith(f"{label} ") else f"{label}: {summary}."
 
 
-def _refine_remedy(snapshot: Snapshot, finding: Finding, result: CheckResult) -> Finding:
+def _refine_remedy(snapshot: Snapshot, finding: FindingDraft, result: CheckResult) -> Clue | None:
     """Refine the finding for a failed check, using the cluster's objects and the results of other checks."""
     if result.code == "protocol-backend" and finding.facts.http_status == _GATEWAY_TIMEOUT:
-        return propose_remedy(extend_cause(finding, "The gateway timed out."), _CHECK_BACKEND, Basis.MESSAGE)
+        return Clue("The gateway timed out.", _CHECK_BACKEND, Basis.MESSAGE)
     filters = _read_record_filters(snapshot, finding.cluster) if finding.code == "DNS-RECORD" else ""
     if filters:
         remedy = "If these options prevent external-dns from creating the record, remove them."
-        finding = extend_cause(finding, f"external-dns is running with {filters}.")
-        return propose_remedy(finding, f"{remedy} Otherwise: " + finding.advice, Basis.OBJECTS)
+        sentence = f"external-dns is running with {filters}."
+        return Clue(sentence, f"{remedy} Otherwise: " + finding.advice, Basis.OBJECTS)
     restoration = _advise_on_changed_route(snapshot, result) if result.code in _CHANGED_ROUTE_ERRORS else None
     if restoration:
-        return propose_remedy(finding, restoration, Basis.OBJECTS)
+        return Clue(remedy=restoration, basis=Basis.OBJECTS)
     if finding.facts.outcome == "silent" and _has_passed_elsewhere(snapshot, result):
-        finding = extend_cause(finding, "Other hosts behind the gateway are responding.")
-        return propose_remedy(finding, Remedy(_CHECK_BACKEND, kubectl(None, "get pods -A -o wide")), Basis.RELATED)
-    return finding
+        sentence = "Other hosts behind the gateway are responding."
+        return Clue(sentence, Remedy(_CHECK_BACKEND, kubectl(None, "get pods -A -o wide")), Basis.RELATED)
+    return None
 
 
 def _list_expired_secrets(snapshot: Snapshot, result: CheckResult) -> Iterator[str]:
@@ -289,8 +289,8 @@ def _list_node_logs(snapshot: Snapshot, node: ClusterItem) -> Iterator[tuple[str
 
 
 def _report_blocking_policies(
-    snapshot: Snapshot, failure: Finding, policies_by_host: dict[str, Finding]
-) -> Iterator[Finding]:
+    snapshot: Snapshot, failure: FindingDraft, policies_by_host: dict[str, FindingDraft]
+) -> Iterator[FindingDraft]:
     """Report the network policies that explain a failed check of a ledger node or host.
 
     Policies are reported only when a check fails, because some network plugins do not enforce them.
@@ -304,7 +304,7 @@ def _report_blocking_policies(
         yield policies_by_host[failure.name]
 
 
-def _report_blocked_hosts(snapshot: Snapshot, cluster_name: str) -> dict[str, Finding]:
+def _report_blocked_hosts(snapshot: Snapshot, cluster_name: str) -> dict[str, FindingDraft]:
     """Return findings for the policies that block a cluster's gateway from its backends, keyed by host.
 
     The result is empty if any of those hosts responds, because the network plugin is then not enforcing the policies.
@@ -312,7 +312,7 @@ def _report_blocked_hosts(snapshot: Snapshot, cluster_name: str) -> dict[str, Fi
     cluster = snapshot.cluster(cluster_name)
     if cluster is None:
         return {}
-    policies_by_host: dict[str, Finding] = {}
+    policies_by_host: dict[str, FindingDraft] = {}
     for endpoint in snapshot.list_endpoints(cluster_name):
         service = cluster.find("Service", endpoint.service_namespace, endpoint.service_name)
         if service is None or not endpoint.gateway:
@@ -324,7 +324,7 @@ def _report_blocked_hosts(snapshot: Snapshot, cluster_name: str) -> dict[str, Fi
     return policies_by_host if failed_hosts >= policies_by_host.keys() else {}
 
 
-def find_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
+def find_lagging_nodes(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Yield LEDGER-BEHIND for each node that a check found to be behind the others, even if it is just catching up."""
     for result in snapshot.checks:
         if (result.code, result.status) == ("ledger-behind", "warning"):
@@ -332,7 +332,7 @@ def find_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 @snapshot_rule
-def report_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
+def report_lagging_nodes(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report lagging nodes whose logs contain warnings or errors, unless `Health` already has a broken link for them."""
     links = [link for network in snapshot.networks for link in evaluate_health(snapshot, network).broken_links]
     for finding in find_lagging_nodes(snapshot):
@@ -419,7 +419,7 @@ def _name_address(address: str, port: int | None, endpoints: Iterable[PlannedEnd
 
 
 @snapshot_rule
-def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
+def report_ledger_problems(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report LEDGER-* findings from the block heights and peer counts that the checks recorded.
 
     These values are available even for nodes that do not expose metrics.
@@ -448,12 +448,12 @@ def _report_node(
     remedy: str,
     evidence: Iterable[str],
     command: ShellCommand | None = None,
-) -> Finding:
+) -> FindingDraft:
     cause = f"Node {node.organization}/{node.node} {clause}."
     return _locate_ledger_node(node).report(code, cause, remedy, command=command, evidence=evidence)
 
 
-def _report_missing_peers(nodes: list[LedgerMetrics]) -> Iterator[Finding]:
+def _report_missing_peers(nodes: list[LedgerMetrics]) -> Iterator[FindingDraft]:
     remedy = "Review the check results for the node's p2p address and its peers' addresses."
     for node in nodes:
         if node.peers == 0 and len(nodes) > 1:
@@ -462,7 +462,7 @@ def _report_missing_peers(nodes: list[LedgerMetrics]) -> Iterator[Finding]:
             yield _report_node("LEDGER-PEERS", node, "has no peers", remedy, evidence, command)
 
 
-def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerMetrics]) -> Iterator[Finding]:
+def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerMetrics]) -> Iterator[FindingDraft]:
     """Report LEDGER-GENESIS for nodes whose genesis block differs from the majority's.
 
     In a tie, the founder's genesis block counts as correct. The founder's endpoint is the first in the plan.
@@ -480,7 +480,7 @@ def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerMetrics]) -> 
         yield _report_node("LEDGER-GENESIS", node, clause, TWO_LEDGERS, evidence, command)
 
 
-def _report_halt(network: NetworkFacts, nodes: list[LedgerMetrics]) -> Iterator[Finding]:
+def _report_halt(network: NetworkFacts, nodes: list[LedgerMetrics]) -> Iterator[FindingDraft]:
     nodes = [node for node in nodes if node.height is not None]
     record = PLATFORMS.get(network.platform)
     pause = min((node.since for node in nodes), default=0.0)
@@ -492,7 +492,7 @@ def _report_halt(network: NetworkFacts, nodes: list[LedgerMetrics]) -> Iterator[
         yield _locate_ledger_node(highest).report("LEDGER-HEIGHT", cause, remedy, evidence=evidence)
 
 
-def _report_lags(chain: ChannelHealth) -> Iterator[Finding]:
+def _report_lags(chain: ChannelHealth) -> Iterator[FindingDraft]:
     remedy = "If the node has just started, wait for it to catch up. Otherwise, check its peers."
     for node in chain.peers:
         lag = chain.find_lag(node)

@@ -11,7 +11,7 @@ from collections.abc import Callable, Container, Iterable, Iterator, Sequence
 from itertools import product
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.finding import Pending, cluster_rule, end_sentence, extend_cause, locate
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
@@ -44,7 +44,7 @@ from bevel_tui.diagnosis.rules.failing_containers import has_failed_last_run
 from bevel_tui.diagnosis.rules.log_patterns import list_objects_behind
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Clue, Facts, FindingDraft, end_sentence
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.remedy import Remedy, list_placeholders
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -112,7 +112,7 @@ _EvaluatedLog = tuple[tuple[str, ...], _KnownLine | None]
 
 
 @cluster_rule
-def report_running_logs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_running_logs(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report known problems in the logs of ready pods, and of running containers that share a pod with a failing one."""
     shared: dict[tuple[str, str | None], list[tuple[Pod, _KnownLine]]] = {}
     for pod, logs in _read_ready_pods(snapshot):
@@ -142,7 +142,7 @@ def _list_neighbours_of_failures(snapshot: ClusterSnapshot) -> Iterator[tuple[Po
 
 def report_unrecognized_log_errors(
     snapshot: ClusterSnapshot, past_lines: Container[tuple[str, str]]
-) -> Iterator[Finding]:
+) -> Iterator[FindingDraft]:
     """Report POD-LOG for unrecognized warnings and errors in the logs of ready pods, ignoring `past_lines`.
 
     `diagnose` shows this finding only if it explains another problem.
@@ -218,7 +218,7 @@ def _is_early_lookup(snapshot: ClusterSnapshot, line: str) -> bool:
     return any(is_newly_ready(snapshot, pod, RECENT + SETTLED) or is_starting(snapshot, pod) for pod in pods)
 
 
-def _report_logged_problems(snapshot: ClusterSnapshot, pod: Pod, complaints: dict[str, list[str]]) -> Finding:
+def _report_logged_problems(snapshot: ClusterSnapshot, pod: Pod, complaints: dict[str, list[str]]) -> FindingDraft:
     container, *other_containers = sorted(complaints, key=lambda each: min(map(read_level, complaints[each])))
     message = quote(find_main_error(complaints[container]))
     others = explain_response_flags(message) or describe_other_errors(complaints[container], message)
@@ -266,7 +266,7 @@ def _is_about(code: str, line: str) -> bool:
     return any(entry.code == code and entry.search(line) for entry in load_table("running_logs"))
 
 
-def _report_known_line(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, introduction: str) -> Finding:
+def _report_known_line(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, introduction: str) -> FindingDraft:
     entry = known.entry
     match = known.entry.search(known.line)
     groups = {key: value for key, value in match.groupdict().items() if value} if match else {}
@@ -299,9 +299,7 @@ def _report_known_line(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, i
             claim=entry.claim,
         ),
     )
-    return (
-        extend_cause(finding, f"Its log shows: {shorten_line(quotation, _MAX_DETAIL_LENGTH)}") if quotation else finding
-    )
+    return finding.add(Clue(f"Its log shows: {shorten_line(quotation, _MAX_DETAIL_LENGTH)}" if quotation else ""))
 
 
 def _list_blames(snapshot: ClusterSnapshot, pod: Pod, code: str, host: str) -> Iterable[str]:

@@ -28,7 +28,7 @@ from bevel_tui.diagnosis.relations.awaited_controllers import find_program, find
 from bevel_tui.diagnosis.rules.missing_objects import MISSING_CLAIM
 from bevel_tui.diagnosis.rules.storage import needs_missing_class
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding, Severity
+from bevel_tui.records.findings import FindingDraft, Severity
 from bevel_tui.records.objects import JsonView, KubeObject, ObjectCondition, Pod
 from bevel_tui.records.remedy import Explanation, Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -76,7 +76,7 @@ _VOLUME_AFFINITY = LazyRegex(r"volume node affinity conflict|PersistentVolume's 
 
 
 @cluster_rule
-def report_unschedulable_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_unschedulable_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report pods that cannot be scheduled because no node fits, or because the scheduler or an extender failed."""
     for pod in snapshot.of("Pod"):
         refusal = pod.condition("PodScheduled") or _build_scheduled_condition(snapshot, pod)
@@ -98,7 +98,7 @@ def _waits_for_claim(snapshot: ClusterSnapshot, pod: Pod, message: str, waited: 
     return _UNBOUND in message and bool(claims) and _are_volumes_expected(snapshot, claims, waited)
 
 
-def _report_unschedulable_pod(snapshot: ClusterSnapshot, pod: Pod, message: str, waited: float) -> Finding:
+def _report_unschedulable_pod(snapshot: ClusterSnapshot, pod: Pod, message: str, waited: float) -> FindingDraft:
     problem, blames = _explain_scheduler_message(snapshot, pod, message)
     scaling = find_latest_autoscaler_response(events_about(snapshot, pod, "Pod"))
     if scaling.kind == "none":
@@ -185,7 +185,7 @@ def _list_reasons(message: str) -> list[str]:
 
 
 @cluster_rule
-def report_unprocessed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_unprocessed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report pending pods that no scheduler has processed, meaning that they have no node, conditions or events."""
     for pod in snapshot.of("Pod"):
         waited = age(snapshot, pod.created_at)
@@ -221,7 +221,7 @@ def find_custom_scheduler(pod: Pod) -> str:
 
 
 @cluster_rule
-def report_gated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_gated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report pods that are held back by scheduling gates that no controller has removed."""
     for pod in snapshot.of("Pod"):
         scheduled = pod.condition("PodScheduled")

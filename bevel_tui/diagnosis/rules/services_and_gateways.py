@@ -9,15 +9,7 @@ from collections.abc import Iterator, Mapping
 from itertools import combinations
 from math import inf
 
-from bevel_tui.diagnosis.finding import (
-    ClusterItem,
-    Pending,
-    cluster_rule,
-    end_sentence,
-    locate,
-    may_be_created,
-    snapshot_rule,
-)
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, locate, may_be_created, snapshot_rule
 from bevel_tui.diagnosis.object_fields import (
     age,
     events_about,
@@ -38,7 +30,7 @@ from bevel_tui.diagnosis.relations.rollouts import is_rolling_out
 from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services, parse_key
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft, end_sentence
 from bevel_tui.records.gateways.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
 from bevel_tui.records.gateways.routes import advise_listener, describe_refusal, read_routes
@@ -61,7 +53,7 @@ _GATEWAYS = {
 
 
 @cluster_rule
-def report_missing_endpoints(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_endpoints(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report SVC-NOEP and SVC-SELECTOR for Services that have had no ready endpoints for longer than a normal startup."""
     if not snapshot.knows("EndpointSlice") or not snapshot.knows("Pod"):
         return
@@ -78,7 +70,7 @@ def report_missing_endpoints(snapshot: ClusterSnapshot, pending: Pending) -> Ite
             yield from _report_unserved_service(snapshot, service)
 
 
-def _report_unserved_service(snapshot: ClusterSnapshot, service: KubeService) -> Iterator[Finding]:
+def _report_unserved_service(snapshot: ClusterSnapshot, service: KubeService) -> Iterator[FindingDraft]:
     pods = find_service_pods(snapshot, service)
     changes = (service.created_at, *(pod.condition("Ready").changed_at for pod in pods))
     if not pods and not _selects_workload(snapshot, service.namespace, service.selector):
@@ -111,7 +103,7 @@ def _selects_workload(snapshot: ClusterSnapshot, service_namespace: str | None, 
 
 
 @cluster_rule
-def report_dead_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_dead_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report GW-DOWN for gateways that have no available pods."""
     for kind, workload in list_objects(snapshot, ("Deployment", "DaemonSet")):
         is_gateway = not _GATEWAYS.isdisjoint((workload.name, workload.labels.get("app.kubernetes.io/name")))
@@ -144,7 +136,7 @@ _CONTROLLER_ROLES = {"ingress": ("GW-DOWN", "serves"), "records": ("DNS-EXTERNAL
 
 
 @cluster_rule
-def report_stopped_controllers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_stopped_controllers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report GW-DOWN or DNS-EXTERNAL if a controller outside the network's namespaces has no ready pods.
 
     This applies to the controllers that serve the network's routes or DNS records, once they have been down for longer
@@ -169,7 +161,7 @@ def report_stopped_controllers(snapshot: ClusterSnapshot, pending: Pending) -> I
 
 
 @cluster_rule
-def report_missing_ingress_classes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_ingress_classes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report ING-CLASS for Ingresses that refer to an IngressClass that does not exist."""
     classes = {entry.name for entry in snapshot.of("IngressClass")}
     for route in snapshot.of("Ingress") if snapshot.knows("IngressClass") else ():
@@ -191,7 +183,7 @@ _HAPROXY_CONTROLLER = "haproxy-ingress.github.io/controller"
 
 
 @snapshot_rule
-def report_unserved_classes(snapshot: Snapshot) -> Iterator[Finding]:
+def report_unserved_classes(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report ING-CONTROLLER if the IngressClass of a network's gateway is assigned to a different controller."""
     for cluster, ingress_class in _list_haproxy_classes(snapshot):
         name = ingress_class.name
@@ -219,7 +211,7 @@ def _list_haproxy_classes(snapshot: Snapshot) -> Iterator[tuple[ClusterSnapshot,
 
 
 @cluster_rule
-def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report ING-IGNORED for Ingresses that have no address and that no controller appears to be serving.
 
     Either the Ingress has no class, or the snapshot includes a search for its controller and no controller has reacted
@@ -241,7 +233,7 @@ def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
             yield _report_unserved_route(snapshot, route, program)
 
 
-def _report_unserved_route(snapshot: ClusterSnapshot, route: KubeObject, program: AwaitedProgram) -> Finding:
+def _report_unserved_route(snapshot: ClusterSnapshot, route: KubeObject, program: AwaitedProgram) -> FindingDraft:
     class_name = route.spec.text("ingressClassName")
     filters = " ".join(list_filters(snapshot, program))
     cause = f"No controller is serving Ingress {route.name} of class {class_name}: {program.described_state}."
@@ -266,7 +258,7 @@ def _report_unserved_route(snapshot: ClusterSnapshot, route: KubeObject, program
 
 
 @cluster_rule
-def report_unpublished_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_unpublished_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report ING-IGNORED for Ingresses that have no address for external-dns to publish.
 
     This applies only if no Service requests DNS records for a domain, in which case the snapshot includes a search for
@@ -291,7 +283,7 @@ def _has_controller_event(snapshot: ClusterSnapshot, ingress: KubeObject) -> boo
 
 
 @cluster_rule
-def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report GW-CONFLICT if two TCPMappings route the same port and host to different Services."""
     first_routes: dict[tuple[str, str], KubeObject] = {}
     for route in snapshot.of("TCPMapping"):
@@ -309,7 +301,7 @@ def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 @cluster_rule
-def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report GW-REFUSED for Gateway API routes that their Gateway has not accepted."""
     for kind, obj in list_objects(snapshot, GATEWAY_API_ROUTES):
         route = next(read_routes(kind, [obj]), None)
@@ -322,7 +314,7 @@ def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 @cluster_rule
-def report_host_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_host_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report GW-CONFLICT if two Ingresses of the same class route the same host and path to different Services.
 
     The Ingresses can be in any namespace. Most controllers use the older one.
@@ -350,7 +342,7 @@ def _list_paths(ingress: KubeObject) -> Iterator[tuple[str, str, str]]:
 
 def _report_host_conflict(
     snapshot: ClusterSnapshot, own: KubeObject, rival: KubeObject, host: str, target: str, *, is_older: bool
-) -> Finding:
+) -> FindingDraft:
     """Create the GW-CONFLICT finding for the network's Ingress `own`.
 
     `target` is the Service that the conflicting Ingress `rival` routes to, and `is_older` is whether `rival` is the
@@ -367,7 +359,7 @@ def _report_host_conflict(
 
 
 @cluster_rule
-def report_missing_backends(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_backends(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report ING-BACKEND and GW-BACKEND for the first missing Service of each route."""
     for kind, route in list_objects(snapshot, ("Ingress", "Mapping", "TCPMapping", *GATEWAY_API_ROUTES)):
         for target in (
@@ -400,7 +392,7 @@ def _is_namespace_visible(snapshot: ClusterSnapshot, namespace: str) -> bool:
 
 
 @cluster_rule
-def report_missing_external_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_external_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report DNS-NOEXT if a Service has external-dns annotations, but the cluster is not running external-dns.
 
     This rule requires access to all namespaces.
@@ -439,7 +431,7 @@ _ANY_ID = "_automatic_"
 
 
 @cluster_rule
-def report_conflicting_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_conflicting_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report GW-RIVALS if two running Deployments of Emissary or the Edge Stack have the same ambassador_id."""
     first: dict[str, Workload] = {}
     for deployment in sorted(snapshot.of("Deployment"), key=lambda o: (o.namespace or "", o.name)):
@@ -462,7 +454,7 @@ def report_conflicting_gateways(snapshot: ClusterSnapshot, pending: Pending) -> 
 
 
 @cluster_rule
-def report_unmatched_ambassador_ids(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_unmatched_ambassador_ids(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report ING-IGNORED for Emissary objects whose ambassador_id does not match any gateway.
 
     `diagnose` shows this finding only if it explains another problem.
@@ -500,7 +492,7 @@ def _find_router(deployment: Workload) -> str:
 
 
 @snapshot_rule
-def report_shared_owners(snapshot: Snapshot) -> Iterator[Finding]:
+def report_shared_owners(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report DNS-OWNER if external-dns has the same owner ID in two clusters, and their domain filters overlap."""
     reported_clusters: set[str] = set()
     for (first, owner, domains), (rival, rival_owner, rival_domains) in combinations(

@@ -16,7 +16,7 @@ from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.rules.failing_containers import describe_limit_field
 from bevel_tui.diagnosis.rules.storage import advise_on_full_disk
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.measurements import MachineState, ResourceUsage, VolumeSpace
 from bevel_tui.records.objects import ContainerSpec, KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -48,7 +48,7 @@ class LimitShare(NamedTuple):
 
 
 @snapshot_rule
-def report_shortages(snapshot: Snapshot) -> Iterator[Finding]:
+def report_shortages(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report NODE-NOTREADY, NODE-CPU, PVC-FULL and POD-LIMIT for the pods on broken paths."""
     pods = list_all_path_pods(snapshot)
     by_machine = group_pairs(((one.cluster.cluster, one.pod.pod_spec.node_name), one) for one in pods)
@@ -107,7 +107,7 @@ def _count_cores(cluster: ClusterSnapshot, machine: str) -> float | None:
     return number(KubeObject(cluster.find("Node", None, machine)).status.value("capacity", "cpu"))
 
 
-def _report_machine(pods: list[PathPod]) -> Iterator[Finding]:
+def _report_machine(pods: list[PathPod]) -> Iterator[FindingDraft]:
     cluster = pods[0].cluster
     name = pods[0].pod.pod_spec.node_name
     machine = find_machine(pods[0])
@@ -131,7 +131,7 @@ def _report_machine(pods: list[PathPod]) -> Iterator[Finding]:
         )
 
 
-def _report_full_volumes(path_pod: PathPod) -> Iterator[Finding]:
+def _report_full_volumes(path_pod: PathPod) -> Iterator[FindingDraft]:
     for claim, space in list_volumes(path_pod).items():
         if space is not None and space.is_full:
             remedy = advise_on_full_disk(path_pod.cluster, path_pod.pod)
@@ -146,7 +146,7 @@ def _report_full_volumes(path_pod: PathPod) -> Iterator[Finding]:
             )
 
 
-def _report_limits(path_pod: PathPod) -> Iterator[Finding]:
+def _report_limits(path_pod: PathPod) -> Iterator[FindingDraft]:
     """Report POD-LIMIT for containers that are at their memory or CPU limit.
 
     Memory is checked first, because a process that is short of memory spends its CPU on garbage collection.

@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import age, quote, read_log
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Facts, Finding
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import ContainerStatus, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -77,7 +77,7 @@ def _find_repeated_error(counted_lines: Sequence[str]) -> str:
 
 
 @cluster_rule
-def report_stalled_containers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_stalled_containers(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report POD-STALLED for overdue containers that keep logging the same error."""
     for pod, container in find_overdue_containers(snapshot):
         lines = read_log(snapshot, pod, container)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate, may_be_created, propose_remedy
+from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate, may_be_created
 from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import report_message
@@ -29,7 +29,7 @@ from bevel_tui.diagnosis.preflight.storage import (
 )
 from bevel_tui.diagnosis.relations.awaited_controllers import AwaitedProgram, find_program
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Clue, FindingDraft
 from bevel_tui.records.objects import KubeObject, ObjectReference, Pod
 from bevel_tui.records.remedy import Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -43,7 +43,7 @@ LAG = 5.0
 
 
 @cluster_rule
-def report_missing_classes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_missing_classes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report PVC-NOSC for pending claims whose StorageClass does not exist, or that need a default class that is
     missing.
     """
@@ -98,7 +98,7 @@ def _list_classes(snapshot: ClusterSnapshot) -> str:
 _PROVISIONING_GRACE_SECONDS = 10.0
 
 
-def _report_lost_claim(snapshot: ClusterSnapshot, claim: KubeObject, messages: list[str]) -> Finding:
+def _report_lost_claim(snapshot: ClusterSnapshot, claim: KubeObject, messages: list[str]) -> FindingDraft:
     """Report PVC-LOST for a claim whose volume was deleted or is bound to a different claim.
 
     The other claim may have the same name and differ only in its UID.
@@ -129,7 +129,7 @@ def _report_lost_claim(snapshot: ClusterSnapshot, claim: KubeObject, messages: l
 
 
 @cluster_rule
-def report_unprovisioned_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_unprovisioned_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report claims that cannot be provisioned (PVC-PROV, PVC-TOPOLOGY) or have lost their volume (PVC-LOST).
 
     Provisioner errors are reported only if the claim's StorageClass exists.
@@ -147,10 +147,10 @@ def report_unprovisioned_claims(snapshot: ClusterSnapshot, pending: Pending) -> 
             effect = f"No volume can be created for the claim {claim.name}"
             finding = report_message("provision", snapshot, claim, messages[-1], effect, evidence=messages[-2:])
             command = finding.advice.command or kubectl(claim.namespace, f"describe pvc {claim.name}")
-            yield propose_remedy(finding, make_remedy(finding.advice, command))
+            yield finding.add(Clue(remedy=make_remedy(finding.advice, command)))
 
 
-def _report_missing_volume(snapshot: ClusterSnapshot, claim: KubeObject) -> Iterator[Finding]:
+def _report_missing_volume(snapshot: ClusterSnapshot, claim: KubeObject) -> Iterator[FindingDraft]:
     """Report PVC-PROV if a claim is waiting for a volume that must be created manually."""
     storage_class = snapshot.find("StorageClass", None, claim.spec.text("storageClassName"))
     is_reserved = any(_waits_for_volume(claim, volume) for volume in snapshot.of("PersistentVolume"))
@@ -174,7 +174,7 @@ def _has_driver_error(snapshot: ClusterSnapshot, claim: KubeObject, messages: li
 
 
 @cluster_rule
-def report_reserved_volumes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_reserved_volumes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report PVC-RELEASED if a claim is waiting for a volume that is still reserved for a deleted claim."""
     released = [volume for volume in snapshot.of("PersistentVolume") if volume.phase == "Released"]
     for claim in snapshot.of(_CLAIM):
@@ -210,7 +210,7 @@ AWAITED_DRIVER = LazyRegex(r"external provisioner ['\"](?P<driver>[^'\"]+)['\"]"
 _DRIVER_TIMEOUT_SECONDS = 180.0
 
 
-def _report_silent_driver(snapshot: ClusterSnapshot, claim: KubeObject) -> Iterator[Finding]:
+def _report_silent_driver(snapshot: ClusterSnapshot, claim: KubeObject) -> Iterator[FindingDraft]:
     """Report PVC-PROV if the volume controller is waiting for a driver that has not created any events."""
     events = events_about(snapshot, claim, _CLAIM)
     match = AWAITED_DRIVER.search(events[-1].message) if events else None
@@ -277,7 +277,7 @@ def _list_unexpandable_classes(snapshot: ClusterSnapshot, pod: Pod) -> list[str]
 
 
 @cluster_rule
-def report_failed_resizes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_failed_resizes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report PVC-RESIZE, quoting the resizer's latest error, for claims that request more than their current capacity."""
     for claim in snapshot.of(_CLAIM):
         is_too_small = claim.phase == "Bound" and not has_requested_size(claim)
@@ -303,7 +303,7 @@ _BINDING_GRACE_SECONDS = 60.0
 
 
 @cluster_rule
-def report_bypassed_scheduler(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_bypassed_scheduler(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report PVC-PROV if a claim is waiting for the scheduler even though its pod already has a node.
 
     The scheduler binds claims before it binds pods, so the pod must have bypassed it.

@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule
 from bevel_tui.records.commands import ShellCommand
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 _STATES = {
@@ -48,7 +48,7 @@ def _is_cluster_internal(snapshot: ClusterSnapshot, address: str) -> bool:
 
 
 @cluster_rule
-def report_vault_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_vault_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report each Vault that has a problem.
 
     A Vault that is unreachable or untrusted from this machine gets only a warning, because pods may use a different

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from bevel_tui.diagnosis.finding import locate
 from bevel_tui.diagnosis.object_fields import find_service_pods, has_address, read_logs, selects
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeService, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -19,7 +19,7 @@ _LOG_LINE = "does not (yet) have ingress points"
 _SYMPTOMS = frozenset({"POD-CRASH", "POD-PROBE", "GW-DOWN", "SVC-NOEP"})
 
 
-def drop_gateway_symptoms(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterator[Finding]:
+def drop_gateway_symptoms(snapshot: ClusterSnapshot, findings: Iterable[FindingDraft]) -> Iterator[FindingDraft]:
     """Drop the findings about a gateway whose load balancer is still pending.
 
     Once the load balancer has an address, replace any crash finding left over from the wait with an explanation.
@@ -34,7 +34,7 @@ def drop_gateway_symptoms(snapshot: ClusterSnapshot, findings: Iterable[Finding]
             yield _report_early_start(snapshot, pod) if is_from_wait else finding
 
 
-def _find_pod(snapshot: ClusterSnapshot, finding: Finding) -> Pod:
+def _find_pod(snapshot: ClusterSnapshot, finding: FindingDraft) -> Pod:
     """Return the pod that a finding is about.
 
     For a Service, return one of its pods, and for a workload, its pod template.
@@ -63,7 +63,7 @@ def _has_exited_for_address(snapshot: ClusterSnapshot, pod: Pod) -> bool:
     return any(_LOG_LINE in line for lines in read_logs(snapshot, pod).values() for line in lines)
 
 
-def _report_early_start(snapshot: ClusterSnapshot, pod: Pod) -> Finding:
+def _report_early_start(snapshot: ClusterSnapshot, pod: Pod) -> FindingDraft:
     return locate(snapshot, "Pod", pod).report(
         "POD-CRASH",
         "The gateway exited because its load balancer had no address yet. It has one now.",

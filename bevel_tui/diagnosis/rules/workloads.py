@@ -31,7 +31,7 @@ from bevel_tui.diagnosis.object_fields import (
 from bevel_tui.diagnosis.relations.awaited_controllers import find_stopped_component
 from bevel_tui.diagnosis.rules.cluster_rules import WEBHOOK_KINDS, has_no_ready_endpoint
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeEvent, KubeObject, ObjectReference, Pod, Workload
 from bevel_tui.records.remedy import Explanation, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -42,7 +42,7 @@ _MANAGED_BY_LABEL = "app.kubernetes.io/managed-by"
 
 
 @cluster_rule
-def report_stuck_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_stuck_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report StatefulSets that are blocked by an unready pod (STS-STUCK), and stalled Deployments (DEP-STUCK)."""
     for workload in snapshot.of("StatefulSet"):
         pod = _find_blocking_pod(snapshot, workload)
@@ -86,7 +86,7 @@ def _list_ordinal_pods(snapshot: ClusterSnapshot, stateful_set: Workload) -> Ite
 
 
 @cluster_rule
-def report_zero_replicas(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_zero_replicas(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report workloads that are scaled to 0 (WL-ZERO) and Helm-managed Jobs that are suspended (JOB-SUSPENDED)."""
     for kind in ("StatefulSet", "Deployment"):
         for workload in snapshot.of(kind):
@@ -99,7 +99,7 @@ def report_zero_replicas(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
             yield locate(snapshot, "Job", job).report("JOB-SUSPENDED", cause, "Resume the Job.", command=command)
 
 
-def _report_stopped_workload(snapshot: ClusterSnapshot, kind: str, workload: Workload) -> Iterator[Finding]:
+def _report_stopped_workload(snapshot: ClusterSnapshot, kind: str, workload: Workload) -> Iterator[FindingDraft]:
     service = find_selecting_service(snapshot, workload.namespace, workload.match_labels)
     if service is None and workload.labels.get(_MANAGED_BY_LABEL) != "Helm":
         return
@@ -130,7 +130,7 @@ _RETRY_GRACE_SECONDS = 300.0
 
 
 @cluster_rule
-def report_rejected_pod_creations(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_rejected_pod_creations(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report workloads whose pods the API server rejects (QUOTA, LIMIT, POD-SECURITY and others)."""
     for kind, workload, events in list_failed_creations(snapshot):
         for event in events if _is_missing_pods(snapshot, kind, workload) else ():
@@ -143,7 +143,7 @@ def report_rejected_pod_creations(snapshot: ClusterSnapshot, pending: Pending) -
 
 
 @cluster_rule
-def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report WL-CREATE for workloads that are missing pods while kube-controller-manager is down.
 
     There are no events to rely on in this case.
@@ -166,7 +166,7 @@ def report_unmanaged_workloads(snapshot: ClusterSnapshot, pending: Pending) -> I
 
 def _report_rejection(
     snapshot: ClusterSnapshot, kind: str, obj: Workload, refusal: AdmissionRefusal, message: str
-) -> Finding:
+) -> FindingDraft:
     item = locate(snapshot, kind, obj)
     quotas = _describe_quotas(snapshot, item.namespace) if refusal.code == "QUOTA" else ()
     # a snapshot stores the ServiceAccount in the workload's own spec
@@ -260,7 +260,7 @@ def explain_failed_call(message: str, hook: str) -> Explanation:
 
 
 @cluster_rule
-def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
+def report_failed_webhook_calls(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report WH-TRUST and WH-TIMEOUT on the webhook configuration itself, because it can affect several workloads."""
     for event in snapshot.of("Event"):
         match = _HOOK.search(event.message) if event.reason == "FailedCreate" else None

@@ -35,7 +35,7 @@ from bevel_tui.operations.watch.suspect_logs import (
     read_suspect_logs,
 )
 from bevel_tui.operations.watch.watched_kinds import API_VERSION, reduce_object
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import (
     KubeEvent,
     KubeObject,
@@ -78,7 +78,7 @@ class Evidence:
 
 
 async def investigate(
-    client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[Finding, ...], suspects: tuple[Pod, ...]
+    client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[FindingDraft, ...], suspects: tuple[Pod, ...]
 ) -> Evidence:
     """Collect the evidence for a cluster's findings.
 
@@ -193,7 +193,7 @@ def _select_pods(candidates: Iterable[Pod], workloads: Sequence[Workload]) -> tu
 
 
 async def _read_backends(
-    client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[Finding, ...]
+    client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[FindingDraft, ...]
 ) -> dict[str, tuple[Object, ...]]:
     """Return the pods behind suspect Services in namespaces that are not watched.
 
@@ -213,7 +213,7 @@ async def _read_backends(
     return {"Pod": tuple(pods), "Deployment": tuple(deployments)}
 
 
-def _list_suspect_services(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> list[list[str]]:
+def _list_suspect_services(snapshot: ClusterSnapshot, findings: tuple[FindingDraft, ...]) -> list[list[str]]:
     """Return the namespace and name of each Service that a finding blames or a failing client mentions, such as a
     webhook or Vault.
     """

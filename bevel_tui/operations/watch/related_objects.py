@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.rules.flux import (
 )
 from bevel_tui.diagnosis.rules.load_balancers import METALLB_KINDS
 from bevel_tui.operations.watch.watched_kinds import is_definition_of, reduce_object, reduce_related
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import (
     KubeEvent,
     KubeObject,
@@ -88,7 +88,7 @@ class _Reader:
 
 
 async def read_related_objects(
-    client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[Finding, ...], suspects: tuple[Pod, ...]
+    client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[FindingDraft, ...], suspects: tuple[Pod, ...]
 ) -> dict[str, tuple[KubeObject, ...]]:
     """Return the objects related to the findings, by kind. `suspects` are the running pods behind failing addresses."""
     reader = _Reader(client, snapshot)
@@ -127,7 +127,7 @@ def find_served_version(snapshot: ClusterSnapshot, api_version: str, kind: str) 
 
 
 def _list_related_kinds(
-    findings: tuple[Finding, ...], suspects: tuple[Pod, ...]
+    findings: tuple[FindingDraft, ...], suspects: tuple[Pod, ...]
 ) -> Iterator[tuple[RelatedKind, str | None]]:
     """Yield the kinds to read for these findings, each with its namespace."""
     for related in RELATED:
@@ -146,7 +146,7 @@ def _list_related_kinds(
         yield from ((related, place) for place in sorted(places, key=str))
 
 
-def _find_missing_objects(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> set[str]:
+def _find_missing_objects(snapshot: ClusterSnapshot, findings: tuple[FindingDraft, ...]) -> set[str]:
     """Return the keys of the missing Secrets and ConfigMaps that the findings blame."""
     keys = {key for finding in findings for key in finding.blames if key.startswith(("Secret/", "ConfigMap/"))}
     return {key for key in keys if snapshot.find(*key.split("/", 2)) is None}
@@ -163,13 +163,13 @@ async def _read_warned_certificates(reader: _Reader, snapshot: ClusterSnapshot) 
             await reader.keep_named(ObjectRef(_CERT_MANAGER, "Certificate", subject.name, subject.get("namespace")))
 
 
-async def _read_advertisements(reader: _Reader, findings: tuple[Finding, ...]) -> None:
+async def _read_advertisements(reader: _Reader, findings: tuple[FindingDraft, ...]) -> None:
     """Collect MetalLB's address pools and advertisements if an address is not responding."""
     for kind in METALLB_KINDS if any(map(is_unreached_address, findings)) else ():
         reader.keep(kind, await reader.list("metallb.io/v1beta1", kind, None))
 
 
-async def _read_node_events(reader: _Reader, snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> None:
+async def _read_node_events(reader: _Reader, snapshot: ClusterSnapshot, findings: tuple[FindingDraft, ...]) -> None:
     """Collect the events for failing Kubernetes nodes, and the memory events for nodes on which a container was killed."""
     failing_nodes = {finding.name for finding in findings if finding.kind == "Node"}
     nodes_with_kills = _list_nodes_with_kills(snapshot, findings)
@@ -182,12 +182,12 @@ async def _read_node_events(reader: _Reader, snapshot: ClusterSnapshot, findings
             reader.keep("Event", [event])
 
 
-def _list_nodes_with_kills(snapshot: ClusterSnapshot, findings: tuple[Finding, ...]) -> set[str]:
+def _list_nodes_with_kills(snapshot: ClusterSnapshot, findings: tuple[FindingDraft, ...]) -> set[str]:
     pods = (snapshot.find("Pod", finding.namespace, finding.name) for finding in findings if finding.kind == "Pod")
     return {pod.pod_spec.node_name for pod in pods if pod is not None and has_killed_container(pod)}
 
 
-async def _read_packet_losses(reader: _Reader, findings: tuple[Finding, ...], suspects: tuple[Pod, ...]) -> None:
+async def _read_packet_losses(reader: _Reader, findings: tuple[FindingDraft, ...], suspects: tuple[Pod, ...]) -> None:
     """If an address is not responding, collect the packet loss warnings for the machines that run the suspect pods."""
     if not any(map(is_unreached_address, findings)):
         return

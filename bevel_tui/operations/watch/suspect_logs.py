@@ -23,7 +23,7 @@ from bevel_tui.operations.watch.container_logs import (
     read_logs,
     read_tail,
 )
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -114,7 +114,7 @@ async def _read_complaints(
 
 
 async def read_rejections(
-    reader: LogReader, snapshot: ClusterSnapshot, findings: tuple[Finding, ...]
+    reader: LogReader, snapshot: ClusterSnapshot, findings: tuple[FindingDraft, ...]
 ) -> dict[str, tuple[str, ...]]:
     """Return the latest log lines in which servers explain why they rejected a client.
 

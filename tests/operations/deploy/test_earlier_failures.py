@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.diagnosis.rules.all_rules import apply_rules as diagnose
+from bevel_tui.diagnosis.rules.all_rules import collect_findings
 from bevel_tui.operations.deploy.install.earlier_failures import TIMEOUT_SECONDS, OldFindings
 from bevel_tui.records.snapshot import ClusterSnapshot
 
@@ -53,7 +53,8 @@ def look(before: OldFindings, now: float, **objects: list[dict[str, Any]]) -> di
     """Code to whether it ends the wait."""
     snapshot = ClusterSnapshot("east", NOW, {kind: tuple(found) for kind, found in objects.items()})
     return {
-        finding.code: finding.terminal for finding in before.evaluate(snapshot, diagnose(snapshot, frozenset()), now)
+        finding.code: finding.terminal
+        for finding in before.evaluate(snapshot, collect_findings(snapshot, frozenset()), now)
     }
 
 

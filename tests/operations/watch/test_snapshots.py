@@ -16,7 +16,6 @@ import yaml
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.state import inventory, recorded_state_store
-from bevel_tui.diagnosis.rules.all_rules import apply_rules
 from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import parse
 from bevel_tui.network.ownership import seen_by
@@ -31,6 +30,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from tests.diagnosis.snapshot_parts import apply_rules
 
 pytestmark = [pytest.mark.timeout(90)]
 

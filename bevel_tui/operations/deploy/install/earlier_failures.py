@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Hashable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.clusters.kube.client import ApiError
@@ -22,7 +22,7 @@ from bevel_tui.operations.deploy.install.outdated_pods import (
 )
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeEvent, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -160,7 +160,7 @@ class EarlierFailures:
         self.objects.ctx.notify(self.objects.step, text)
 
 
-def fingerprint_failure(snapshot: ClusterSnapshot, finding: Finding) -> FailureFingerprint:
+def fingerprint_failure(snapshot: ClusterSnapshot, finding: FindingDraft) -> FailureFingerprint:
     """Return a fingerprint that changes whenever the finding's object fails again.
 
     It consists of the object's UID, event counts and container restart counts. Back-off events are excluded, because
@@ -181,7 +181,7 @@ class OldFindings:
     _seen: dict[str, FailureFingerprint] = field(default_factory=dict)
     _since: float | None = None
 
-    def evaluate(self, snapshot: ClusterSnapshot, findings: Iterable[Finding], now: float) -> list[Finding]:
+    def evaluate(self, snapshot: ClusterSnapshot, findings: Iterable[FindingDraft], now: float) -> list[FindingDraft]:
         """Return the findings, marking as non-terminal those whose object has not failed again since the wait started."""
         findings = list(findings)
         if self._since is None:
@@ -193,11 +193,11 @@ class OldFindings:
             return findings
         return [self._downgrade_if_old(snapshot, finding) for finding in findings]
 
-    def _downgrade_if_old(self, snapshot: ClusterSnapshot, finding: Finding) -> Finding:
+    def _downgrade_if_old(self, snapshot: ClusterSnapshot, finding: FindingDraft) -> FindingDraft:
         if _is_retried(finding) and self._seen.get(finding.id) == fingerprint_failure(snapshot, finding):
-            return finding.model_copy(update={"terminal": False})
+            return replace(finding, terminal=False)
         return finding
 
 
-def _is_retried(finding: Finding) -> bool:
+def _is_retried(finding: FindingDraft) -> bool:
     return finding.terminal and finding.kind in _RETRIED_KINDS and finding.code != _JOB_FAILED_CODE

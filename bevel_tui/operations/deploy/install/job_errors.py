@@ -12,7 +12,9 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 
 from bevel_tui.diagnosis.logs.log_lines import is_error, select_error_lines
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.commands import kubectl
+from bevel_tui.records.findings import FindingDraft
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import ObjectRef
 
 #: The number of attempts with the same error after which a Job counts as failed.
@@ -72,7 +74,9 @@ class JobErrors:
         repeated_error.silent = not failed
         errors_by_container[container] = repeated_error
 
-    def findings(self, cluster: str, jobs: Iterable[ObjectRef], missing: tuple[ObjectRef, ...]) -> Iterator[Finding]:
+    def findings(
+        self, cluster: str, jobs: Iterable[ObjectRef], missing: tuple[ObjectRef, ...]
+    ) -> Iterator[FindingDraft]:
         """Yield findings for the unfinished `jobs`.
 
         Errors from successful attempts only count while some of the objects that the Jobs create are `missing`.
@@ -84,7 +88,9 @@ class JobErrors:
                 yield _describe_error(cluster, ref, worst, missing)
 
 
-def _describe_error(cluster: str, job: ObjectRef, error: _RepeatedError, missing: tuple[ObjectRef, ...]) -> Finding:
+def _describe_error(
+    cluster: str, job: ObjectRef, error: _RepeatedError, missing: tuple[ObjectRef, ...]
+) -> FindingDraft:
     is_starting = bool(_NO_RESPONSE.search(" ".join(error.evidence))) and error.until - error.since < STARTING
     is_terminal = error.times >= ATTEMPTS and not is_starting
     if error.silent:
@@ -94,19 +100,20 @@ def _describe_error(cluster: str, job: ObjectRef, error: _RepeatedError, missing
         cause = f"Job {job.name} failed {error.times} times with the same error: {error.line}"
     else:
         cause = f"Job {job.name} failed: {error.line}"
-    kubectl = f"kubectl --context CONTEXT -n {job.namespace}"
-    remedy = f"Fix the error shown in the log, then deploy again. For details, run: {kubectl} logs job/{job.name} --all-containers"
+    advice = "Fix the error shown in the log, then deploy again. For details, run: "
+    arguments = f"logs job/{job.name} --all-containers"
     if not error.evidence:
-        remedy = f"To see why its pod exited, run: {kubectl} describe pod -l job-name={job.name}"
-    return Finding(
+        advice = "To see why its pod exited, run: "
+        arguments = f"describe pod -l job-name={job.name}"
+    return FindingDraft(
         code="JOB-NO-RESULT" if error.silent else "JOB-BACKOFF",
         severity="error" if is_terminal else "warning",
         cluster=cluster,
         namespace=job.namespace,
         kind="Job",
         name=job.name,
-        cause=cause,
+        sentences=(cause,),
         evidence=tuple(line.strip() for line in error.evidence),
-        remedy=remedy,
+        remedies=(Remedy(advice) + kubectl(job.namespace, arguments),),
         terminal=is_terminal,
     )

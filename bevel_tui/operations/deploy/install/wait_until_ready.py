@@ -21,7 +21,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.events import FindingRaised, ResourceChanged
-from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.findings import Finding, FindingDraft, list_causes
 from bevel_tui.records.kubernetes.readiness import Readiness, evaluate_readiness, has_readiness_rule, is_job_finishing
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
@@ -208,18 +208,21 @@ class ReleaseWait:
 
         Set `helm` while Helm is still running, to include the objects of its hooks.
         """
+        from bevel_tui.diagnosis.finish import finish_finding  # imported lazily: no-op runs don't need it
+
         snapshot = self.objects.take_snapshot()
         if await self.logs.fetch(snapshot):
             snapshot = self.objects.take_snapshot()
         if self.step.id not in self.ctx.started_releases and self._has_started_container(snapshot):
             self.ctx.started_releases.add(self.step.id)
-        findings = [*self._find_job_errors(hooks=helm), *self._diagnose(snapshot, hooks=helm)]
+        drafts = [*self._find_job_errors(hooks=helm), *self._diagnose(snapshot, hooks=helm)]
+        findings = [finish_finding(draft, CommandAccess(self.objects.access.context)) for draft in drafts]
         self._report_findings(findings)
         self._report_reasons(findings, helm=helm)
         for finding in findings:
             if finding.terminal:
                 self.logs.report_failure(snapshot, finding)
-                return self._add_context(finding)
+                return finding
         return None
 
     def _has_started_container(self, snapshot: ClusterSnapshot) -> bool:
@@ -230,7 +233,7 @@ class ReleaseWait:
                 return True
         return False
 
-    def _find_job_errors(self, *, hooks: bool) -> Iterable[Finding]:
+    def _find_job_errors(self, *, hooks: bool) -> Iterable[FindingDraft]:
         """Return findings for the errors logged by unfinished Jobs."""
         missing_products = () if hooks else self.objects.find_missing_products()
         refs = (*self.objects.targets, *self.objects.hooks) if hooks else self.objects.targets
@@ -238,18 +241,20 @@ class ReleaseWait:
         open_jobs = [ref for ref, state in states.items() if missing_products or state not in {"ready", "failed"}]
         return self.logs.job_errors.findings(self.step.cluster, open_jobs, missing_products)
 
-    def _diagnose(self, snapshot: ClusterSnapshot, *, hooks: bool) -> Iterable[Finding]:
+    def _diagnose(self, snapshot: ClusterSnapshot, *, hooks: bool) -> Iterable[FindingDraft]:
         """Yield the findings that are holding up this release, each preceded by its causes."""
         from bevel_tui.diagnosis.diagnose import diagnose_objects  # imported lazily: no-op runs don't need it
 
-        diagnosis = Diagnosis(findings=diagnose_objects(snapshot, self.ctx.pending(self.step.cluster)))
-        own = {finding.id: finding for finding in self._select_own(snapshot, diagnosis.findings, hooks=hooks)}
-        chains = {one.id: one for finding in own.values() for one in reversed(diagnosis.chain(finding))}
+        drafts = {draft.id: draft for draft in diagnose_objects(snapshot, self.ctx.pending(self.step.cluster))}
+        own = {finding.id: finding for finding in self._select_own(snapshot, list(drafts.values()), hooks=hooks)}
+        chains = {one.id: one for finding in own.values() for one in reversed(list_causes(finding, drafts))}
         for key, finding in chains.items():
             # A cause outside the release does not end the wait.
-            yield self._derive_remedy(snapshot, own.get(key) or finding.model_copy(update={"terminal": False}))
+            yield self._derive_remedy(snapshot, own.get(key) or replace(finding, terminal=False))
 
-    def _select_own(self, snapshot: ClusterSnapshot, findings: Sequence[Finding], *, hooks: bool) -> Iterator[Finding]:
+    def _select_own(
+        self, snapshot: ClusterSnapshot, findings: Sequence[FindingDraft], *, hooks: bool
+    ) -> Iterator[FindingDraft]:
         """Yield the findings about this release, and any errors in the releases that it depends on."""
         now = asyncio.get_running_loop().time()
         own_workloads = self.objects.own_workloads(hooks=hooks)
@@ -266,15 +271,14 @@ class ReleaseWait:
             if is_own or (workload in needed_workloads and finding.severity == "error"):
                 yield finding
 
-    def _derive_remedy(self, snapshot: ClusterSnapshot, finding: Finding) -> Finding:
+    def _derive_remedy(self, snapshot: ClusterSnapshot, finding: FindingDraft) -> FindingDraft:
         """Add the remedy that `diagnose` would suggest, as far as it can be derived from the watched objects."""
-        from bevel_tui.diagnosis.finding import finish_finding
-        from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
+        from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedy
 
         release = ReleaseState(str(self.step.namespace), self.step.release, 0, "", network=self.ctx.plan.network_name)
         # Leave out Services, because those in other namespaces are not watched and would appear to be missing.
         objects = {kind: items for kind, items in snapshot.objects.items() if kind != "Service"}
-        return finish_finding(next(derive_remedies(replace(snapshot, objects=objects, releases=(release,)), [finding])))
+        return finding.add(derive_remedy(replace(snapshot, objects=objects, releases=(release,)), finding))
 
     def _find_missing_result(self, is_ready: bool, missing_products: tuple[ObjectRef, ...]) -> Finding | None:
         """Return a finding if the release is ready but an object that its Jobs should have created is overdue."""
@@ -310,7 +314,7 @@ class ReleaseWait:
             key = (finding.code, finding.kind, finding.name, f"{finding.severity}{finding.terminal}")
             if key not in self._reported_findings:
                 self._reported_findings.add(key)
-                self.ctx.emit(FindingRaised(step=self.step.id, finding=self._add_context(finding)))
+                self.ctx.emit(FindingRaised(step=self.step.id, finding=finding))
 
     def _report_reasons(self, findings: Iterable[Finding], *, helm: bool) -> None:
         """Report what the step is waiting for, if it has changed since the last report."""
@@ -331,11 +335,6 @@ class ReleaseWait:
                 yield f"{ref.kind} {ref.name}" + (f": {state.message}" if state.message else "")
         if not helm:
             yield from (f"{ref.kind} {ref.name} to be created" for ref in self.objects.find_missing_products())
-
-    def _add_context(self, finding: Finding) -> Finding:
-        from bevel_tui.diagnosis.finding import finish_finding
-
-        return finish_finding(finding, CommandAccess(self.objects.access.context))
 
 
 @cache_in_snapshot

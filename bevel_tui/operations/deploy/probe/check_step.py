@@ -129,7 +129,7 @@ async def _report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
     would otherwise only show up as an address that does not respond.
     """
     from bevel_tui.diagnosis.diagnose import diagnose_objects  # imported lazily: only needed on failure
-    from bevel_tui.diagnosis.finding import finish_finding
+    from bevel_tui.diagnosis.finish import finish_finding
 
     own = _list_checked_objects(ctx, step)
     access = ctx.access(step)
