@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import permutations
 
+from bevel_tui.diagnosis.health.lost_clusters import name_lost_cluster
 from bevel_tui.diagnosis.health.model import (
     DISABLING,
     VOTER_ROLES,
@@ -127,7 +128,7 @@ def _evaluate_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
     if is_changing and not works_for_all:
         reason = "a bevel-tui run is changing the network"
         return replace(base, answer="unknown", reason=reason, is_changing=True)
-    return _note_unqueried_nodes(health)
+    return name_lost_cluster(snapshot, shape, _note_unqueried_nodes(health))
 
 
 def _note_unqueried_nodes(health: Health) -> Health:

@@ -12,6 +12,7 @@ from collections.abc import Container, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.joined_chain import evaluate_following
+from bevel_tui.diagnosis.health.lost_clusters import list_expected_peers
 from bevel_tui.diagnosis.health.model import (
     DISABLING,
     Availability,
@@ -229,7 +230,7 @@ class ServiceEvaluator:
 
         Peers only send requests to endorsers that they know about.
         """
-        peers = [state.node for state in self._list_peers(service)]
+        peers = list_expected_peers(self._list_peers(service), organization)
         reports = list_peer_reports(self._states, service.channel)
         own = [report for report in reports if report.source.node.organization == organization]
         if list_missed(own, [report.source for report in reports if report not in own]):
