@@ -74,8 +74,9 @@ def _has_other_faults(health: Health, cluster: str) -> bool:
 
 
 def _name_stopped_cluster(health: Health, cluster: str, nodes: Sequence[NodeState]) -> Health:
-    # a cluster's only node is more useful by its own name, and one that is only unready still takes part
-    if len(nodes) < 2 or any(state.state != "down" or state.is_only_unready for state in nodes):
+    # the existing reason is more specific for a pod that still runs, but hangs or is not ready
+    is_stopped = bool(nodes) and all(state.state == "down" and not state.pod for state in nodes)
+    if not is_stopped or len({state.cluster for state in health.nodes}) < 3:
         return health
     reason = f"all nodes in cluster {cluster} are down"
     blocked = {name: replace(health.organizations[name], reason=reason) for name in health.blocked}

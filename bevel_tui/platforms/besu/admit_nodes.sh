@@ -48,13 +48,26 @@ store_nodes() {
       --dry-run=client -o json | kubectl apply --validate=false -f - >/dev/null
 }
 
-# A node forgets peers and votes when it restarts, so they are sent in every pass.
+# A node forgets peers and votes when it restarts, so they are sent in every pass. Fails if a node rejects a peer.
+# Each announced node gets its own batch, because Besu's socket cannot parse a request of more than 2048 bytes.
 instruct_nodes() {
-  requests=$(jq -c --arg vote "$VOTE_METHOD" '[.[] |
+  local status=0
+  batches=$(jq -c --arg vote "$VOTE_METHOD" '.[] | [
       (select(.enode and (.isWanted or (.isPending | not))) | {method: (if .isWanted then "admin_addPeer" else "admin_removePeer" end), params: [.enode]}),
       (select($vote != "") | {method: $vote, params: [.address, .isWanted]})]
-    | to_entries | map(.value + {jsonrpc: "2.0", id: .key})' <<<"$1")
-  for url in $URLS; do call "$url" <<<"$requests" >/dev/null; done
+    | select(. != []) | to_entries | map(.value + {jsonrpc: "2.0", id: .key})' <<<"$1")
+  [ -n "$batches" ] || return 0
+  for url in $URLS; do
+    while read -r batch; do
+      response=$(call "$url" <<<"$batch") || break # a node that is down reads the stored peers when it starts
+      if [[ $batch == *admin_addPeer* && $response == *'"error"'* ]] &&
+        jq -e '[.] | flatten | any(.error and (.id // 0) == 0)' <<<"$response" >/dev/null; then
+        echo "$url rejected a peer: $(jq -c . <<<"$response")"
+        status=1
+      fi
+    done <<<"$batches"
+  done
+  return $status
 }
 
 describe_progress() {
@@ -73,7 +86,6 @@ while true; do
     stored=$marked
     describe_progress "$marked"
   fi
-  instruct_nodes "$marked"
-  [ -z "$pending" ] && [ -n "$stored" ] && [ "$marked" = "$stored" ] && exit 0
+  instruct_nodes "$marked" && [ -z "$pending" ] && [ -n "$stored" ] && [ "$marked" = "$stored" ] && exit 0
   sleep 2
 done

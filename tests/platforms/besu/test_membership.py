@@ -115,11 +115,19 @@ async def test_the_preset_decides_the_votes_not_the_announcements(tmp_path: Path
     own, new, gone = describe_node("own", "a1"), describe_node("new", "b2"), describe_node("gone", "c3")
     unplanned, disguised = describe_node("extra", "d4"), {**own, "name": "former"}
     validators, votes = {own["address"], gone["address"]}, {}
+    others = [describe_node(f"other{number}", f"e{number}") for number in range(6)]
+    validators.update(other["address"] for other in others)
+    dialled = []
 
     async def answer(request: web.Request) -> web.Response:
         body = await request.json()
         if isinstance(body, dict):
             return web.json_response({"result": sorted(validators)})
+        if request.content_length > 2048:  # as on Besu's socket
+            return web.json_response({"id": None, "error": {"code": -32700, "message": "Parse error"}})
+        dialled.extend(call["params"][0] for call in body if call["method"] == "admin_addPeer")
+        if body[0]["params"] == [others[0]["enode"]] and dialled.count(others[0]["enode"]) < 3:
+            return web.json_response([{"id": 0, "error": {"code": -32000, "message": "P2P network is not running"}}])
         for address, joins in (call["params"] for call in body if call["method"] == "vote"):
             votes[address] = joins
             (validators.add if joins else validators.discard)(address)
@@ -132,16 +140,20 @@ async def test_the_preset_decides_the_votes_not_the_announcements(tmp_path: Path
     write_map("known", "nodes.json", [own, gone])
     (tmp_path / "kubectl").write_text(KUBECTL)
     (tmp_path / "kubectl").chmod(0o755)
+    (tmp_path / "sleep").symlink_to(shutil.which("true"))
     application = web.Application()
     application.router.add_post("/", answer)
     async with TestServer(application) as node:
         environment = {
             "PATH": f"{tmp_path}:{os.environ['PATH']}",
             "SOURCES": json.dumps(
-                [{"variable": "A", "hosts": {"new": "new.test"}}, {"variable": "B", "hosts": {"own": "own.test"}}]
+                [
+                    {"variable": "A", "hosts": {"new": "new.test"}},
+                    {"variable": "B", "hosts": {one["name"]: f"{one['name']}.test" for one in (own, *others)}},
+                ]
             ),
             "A": json.dumps([disguised, new, unplanned]),
-            "B": json.dumps([own]),
+            "B": json.dumps([own, *others]),
             "KNOWN": "known",
             "URLS": str(node.make_url("/")),
             "LIST_METHOD": "list",
@@ -152,6 +164,8 @@ async def test_the_preset_decides_the_votes_not_the_announcements(tmp_path: Path
             "bash", script, cwd=tmp_path, env=environment, stdout=subprocess.DEVNULL
         )
         assert await process.wait() == 0
+    assert all(votes.pop(other["address"]) for other in others)
     assert votes == {own["address"]: True, new["address"]: True, gone["address"]: False, unplanned["address"]: False}
     peers = json.loads(json.loads((tmp_path / "besu-peers").read_text())["data"]["static-nodes.json"])
-    assert set(peers) == {own["enode"], new["enode"], "enode://member@member.test:15011"}
+    assert set(peers) == {*dialled, "enode://member@member.test:15011"}
+    assert set(dialled) == {one["enode"] for one in (own, new, *others)}
