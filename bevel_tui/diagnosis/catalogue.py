@@ -17,7 +17,7 @@ from typing import Literal, NamedTuple
 from bevel_tui.diagnosis.knowledge.files import read_file
 from bevel_tui.records.findings import Severity
 
-#: how the search for causes treats a code
+#: how the search for causes, the investigation and the screens treat a code
 CodeRole = Literal[
     "last-resort",  # accepted as a cause only if there is no other explanation
     "only-as-cause",  # reported only as the cause of another problem
@@ -35,6 +35,35 @@ CodeRole = Literal[
     "fails-in-rollout",  # expected while the pod behind it is being replaced
     "quotes-log",  # quotes a container's log, from which a remedy may be derived
     "quotes-message",  # likewise for a message from Kubernetes or a controller
+    "crash",  # a container keeps exiting
+    "unfinished",  # only shows that a pod never became ready or never finished
+    "any-template",  # a newer pod template is no reason to replace the pod
+    "sign-of-overload",  # how an overloaded node shows up in its metrics
+    "breaks-no-link",  # does not by itself show that an object on a path is broken
+    "between-nodes",  # measured across nodes, so one pod's log adds nothing
+    "without-reason",  # shows what was changed or what fails together, but not why
+    "generic",  # quotes the cluster's own message, and is dropped if another finding explains it
+    "vague",  # does not rule out that a pod hangs
+    "no-endpoints",  # a ready pod is an endpoint, so its log cannot explain this
+    "wrong-response",  # a node or its gateway has responded
+    "outage",  # listed first among the consequences of a cause
+    "hang",  # explains the signs of a hang on the same object
+    "unreached-server",  # a client cannot connect to its server
+    "volume-failure",  # the storage driver cannot provide a pod's volume
+    "passes-at-startup",  # expected while the server is starting
+    "sign-of-packet-loss",  # may result from a failing network plugin
+    "awaits-external-dns",  # the log of external-dns may explain it
+    "awaits-network",  # a pod or machine may have no network
+    "egress",  # a failed connection to a server outside the ledger network
+    "quotes-address",  # quotes the address of a component that refused a connection
+    "quotes-field",  # may quote a field that the API server rejected
+    "crosses-namespaces",  # can explain a network's problem from outside its namespaces
+    "awaits-address",  # expected of a gateway that has no address yet
+    "awaits-certificate",  # cert-manager's objects may explain it
+    "awaits-approval",  # a pending CertificateSigningRequest may explain it
+    "needs-records",  # the user resolves it by setting DNS records
+    "needs-renewal",  # a certificate renewal resolves it
+    "names-no-node",  # is not shown as the problem of one node, even if only one is marked
 ]
 
 

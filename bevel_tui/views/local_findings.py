@@ -9,9 +9,9 @@ from __future__ import annotations
 import shutil
 from dataclasses import replace
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
 from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_stopped
-from bevel_tui.diagnosis.rules.outages import OUTAGE, ROUNDS
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.remedy import Remedy
@@ -60,7 +60,7 @@ def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
     named = {}
     for cause in locate_faults(snapshot, diagnosis).causes:
         root = cause.finding
-        if len(cause.nodes) == 1 and root.kind in _NODE_KINDS and root.code not in (OUTAGE, ROUNDS):
+        if len(cause.nodes) == 1 and root.kind in _NODE_KINDS and root.code not in list_codes("names-no-node"):
             facts = replace(root.facts, organization=cause.nodes[0].organization, node=cause.nodes[0].release)
             named[root.id] = root.with_facts(facts)
     return Diagnosis(findings=tuple(named.get(finding.id, finding) for finding in diagnosis.findings))

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.finding import has_no_remedy
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
@@ -36,8 +37,6 @@ NODE_MEMORY = frozenset({"SystemOOM", "OOMKilling"})
 _HARMLESS_NODE_WARNINGS = frozenset(
     {"DNSConfigForming", "InvalidDiskCapacity", "CgroupV1", "PossibleMemoryBackedVolumesOnDisk"}
 )
-#: codes that only indicate that a pod never became ready or never finished
-_UNFINISHED = frozenset({"JOB-BACKOFF", "POD-PROBE"})
 #: KEDA: "Deactivated apps/v1.StatefulSet NAMESPACE/NAME from 1 to 0"
 _DEACTIVATED = LazyRegex(r"(?P<kind>\w+) (?P<key>\S+/\S+) from \d+ to 0$")
 _SERVICE_LOOKUP = LazyRegex(
@@ -98,7 +97,7 @@ def _find_removals(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | N
     if removals[-1].reason == "Preempted":
         advice = "To keep the pod from being preempted, give it a higher PriorityClass."
         return _describe(sentence, finding.advice + f" {advice}")
-    if count == 1 or finding.code not in _UNFINISHED:
+    if count == 1 or finding.code not in list_codes("unfinished"):
         return _describe(sentence)
     if removals[-1].type == "Warning":  # the kubelet's evictions cannot be prevented
         return _describe(
@@ -117,7 +116,7 @@ def _find_newer_template(snapshot: ClusterSnapshot, finding: FindingDraft) -> Cl
     This can last indefinitely, because Kubernetes does not replace a StatefulSet's pod while the pod is not ready
     (kubernetes/kubernetes#67250).
     """
-    if finding.code in {"POD-LOG", "POD-TERMINATING"}:
+    if finding.code in list_codes("any-template"):
         return None
     pod = find_reporting_pod(snapshot, finding)
     kind, workload_name = workload_of(snapshot, pod, "Pod")
@@ -186,7 +185,7 @@ def _find_unresolved_service(snapshot: ClusterSnapshot, finding: FindingDraft) -
 def _find_memory_shortage(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue | None:
     """Find the node's out-of-memory event for a container that was killed without exceeding its own limit."""
     pod = find_reporting_pod(snapshot, finding)
-    if finding.code not in {"POD-CRASH", "POD-INIT"} or not has_killed_container(pod):
+    if finding.code not in list_codes("crash") or not has_killed_container(pod):
         return None
     node_name = pod.pod_spec.node_name
     for event in reversed(_list_events_of_kind(snapshot, "Node")):

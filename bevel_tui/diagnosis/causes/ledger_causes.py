@@ -24,7 +24,7 @@ from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, list_blamed_
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
 from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
-from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
+from bevel_tui.diagnosis.rules.shortages import AT_LIMIT
 from bevel_tui.records.findings import AnyFinding, FindingDraft
 from bevel_tui.records.snapshot import NetworkFacts
 
@@ -128,10 +128,10 @@ class LedgerCauses:
         other nodes on the same machine are responding.
         """
         is_slow = symptom.code in list_codes("slowness") and not self.health.unknown_voters
-        is_overloaded = is_timed_out(symptom) or symptom.code in {"LEDGER-BEHIND", "LEDGER-REQUESTS"}
+        is_overloaded = is_timed_out(symptom) or symptom.code in list_codes("sign-of-overload")
         codes: set[str] = set()
         if is_slow:
-            codes = {AT_LIMIT, BUSY_MACHINE}
+            codes = set(list_codes("shortage"))
         elif is_overloaded:
             codes = {AT_LIMIT}
         shortages = {locate_finding(finding): finding for finding in self._findings.values() if finding.code in codes}
@@ -295,7 +295,7 @@ class LedgerCauses:
         for finding in findings:
             for node in list_blamed_nodes(finding):
                 by_subject.setdefault(node, finding)
-            if finding.code not in {"EXPOSED", "POD-LOG", AT_LIMIT, BUSY_MACHINE}:
+            if finding.code not in list_codes("breaks-no-link"):
                 by_subject.setdefault(locate_finding(finding), finding)
         objects = (one for one in dependencies if one.kind not in {"Cluster", "Namespace"})
         return [by_subject[one] for one in objects if one in by_subject]

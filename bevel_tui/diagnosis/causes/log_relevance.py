@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import filterfalse
 
-from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.catalogue import BY_CODE, list_codes
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, LOST_BACKEND
@@ -115,7 +115,7 @@ def add_other_logs(
     most_severe_first = sorted(unreported_logs, key=lambda log: (min(map(read_level, log.evidence)), log.id))
     logs_by_cluster = group_pairs((log.cluster, log) for log in most_severe_first)
     for finding in findings:
-        is_root = finding.caused_by is None and finding.code not in {"NET-PARTITION", "LEDGER-ROUNDS"}
+        is_root = finding.caused_by is None and finding.code not in list_codes("between-nodes")
         is_uncertain = is_root and (finding.code == "POD-LOG" or finding.kind in {"Host", "Ledger"})
         logs = logs_by_cluster.pop(finding.cluster, []) if is_uncertain else []
         yield _quote_logs(graph, finding, logs, findings) if logs else finding

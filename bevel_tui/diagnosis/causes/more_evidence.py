@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import islice
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods
 from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
 from bevel_tui.diagnosis.logs.log_lines import is_probe, is_problem_line, mask_numbers
@@ -25,8 +26,6 @@ _MAX_ROOTS = 20
 _MAX_CONSEQUENCES = 3
 _MAX_PODS = 3
 _MAX_LINES = 3
-#: codes that show what was changed or what fails together, but not why
-_WITHOUT_REASON = frozenset({"CHANGED", "SHARED"})
 
 
 def add_evidence(snapshot: Snapshot, findings: Sequence[FindingDraft]) -> Iterator[FindingDraft]:
@@ -42,7 +41,9 @@ def add_evidence(snapshot: Snapshot, findings: Sequence[FindingDraft]) -> Iterat
 def _is_unexplained_root(finding: FindingDraft) -> bool:
     # a check only detects a symptom, so its remedy is generic
     is_symptom = bool(finding.facts.check_code) and finding.kind in {"Host", "Ledger"}
-    return finding.caused_by is None and (has_no_remedy(finding) or finding.code in _WITHOUT_REASON or is_symptom)
+    return finding.caused_by is None and (
+        has_no_remedy(finding) or finding.code in list_codes("without-reason") or is_symptom
+    )
 
 
 def _collect_lines(graph: DependencyGraph, problems: Sequence[FindingDraft]) -> Iterator[str]:

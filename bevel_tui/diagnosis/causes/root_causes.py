@@ -31,7 +31,6 @@ from bevel_tui.diagnosis.rules.dependencies import (
     locate_finding,
     parse_key,
 )
-from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
 from bevel_tui.records.findings import Clue, FindingDraft, list_causes
 from bevel_tui.records.remedy import Basis
@@ -79,7 +78,7 @@ def _select_current(graph: DependencyGraph, found: Iterable[FindingDraft]) -> di
     for finding in found:
         if not is_contradicted(graph.snapshot, finding) and not any(one.is_unknown_log(finding) for one in ledgers):
             present.setdefault(finding.id, finding)
-    vague = {HUNG, "POD-LOG", *list_codes("shortage"), *UNNAMED}
+    vague = list_codes("vague") | list_codes("shortage") | list_codes("generic")
     explained = {locate_finding(f) for f in present.values() if f.code not in vague and f.severity != "info"}
     return {
         key: finding
@@ -119,7 +118,9 @@ class _CauseSearch:
         for finding in self._ranked:
             self._choose(finding, self._list_candidate_causes(finding))
         self._merge_traced_failures()
-        self._redundant = {f.id for f in self._ranked if f.code in UNNAMED and self._repeats_other_finding(f)}
+        self._redundant = {
+            f.id for f in self._ranked if f.code in list_codes("generic") and self._repeats_other_finding(f)
+        }
         current = [finding for finding in self.list_reported() if finding.code not in list_codes("network-wide")]
         for ledger in self._ledgers:
             self._explain_secondary_errors(ledger, current, self._explain_outage(ledger, current))
@@ -209,7 +210,7 @@ class _CauseSearch:
     def _repeats_other_finding(self, finding: FindingDraft) -> bool:
         """Return whether a generic finding, which quotes the cluster's own message, duplicates a more specific one."""
         neighbours = self._by_subject[locate_finding(finding)]
-        return finding.id in self.causes or any(neighbour.code not in UNNAMED for neighbour in neighbours)
+        return finding.id in self.causes or any(neighbour.code not in list_codes("generic") for neighbour in neighbours)
 
     def _list_candidate_causes(self, finding: FindingDraft) -> Iterator[FindingDraft]:
         """Yield a finding's candidate causes, most likely first.
@@ -218,9 +219,7 @@ class _CauseSearch:
         """
         neighbours = self._by_subject.get(locate_finding(finding), ())
         hangs = [
-            one
-            for one in neighbours
-            if one.code in {HUNG, "LEDGER-ISOLATED"} and finding.code in list_codes("sign-of-hang")
+            one for one in neighbours if one.code in list_codes("hang") and finding.code in list_codes("sign-of-hang")
         ]
         changes = (change for ledger in self._ledgers for change in ledger.list_changes(finding))
         if finding.code == "WL-ZERO":  # whoever scaled the workload may have changed other fields too
@@ -410,7 +409,7 @@ def _can_explain(graph: DependencyGraph, candidate: FindingDraft, finding: Findi
 
 def _is_ruled_out(candidate: FindingDraft, finding: FindingDraft) -> bool:
     if candidate.code == "DNS-NOEXT":  # the node or its gateway responded, so the name resolves
-        return finding.kind == "Ledger" or finding.code in {"NET-ANSWER", "TLS-SERVED"}
+        return finding.kind == "Ledger" or finding.code in list_codes("wrong-response")
     if candidate.code == "ING-IGNORED":  # a gateway without the route still accepts connections and returns 404
         return is_unreached_backend(finding) or is_timed_out(finding)
     if candidate.facts.claim == "no-leader" and finding.code == "NET-CLOSED":
@@ -420,7 +419,7 @@ def _is_ruled_out(candidate: FindingDraft, finding: FindingDraft) -> bool:
     if candidate.code == "POD-LOG" and finding.facts.check_code == "external-dns-error":
         return True  # the check read the same log and has a remedy
     is_own_pod = candidate.facts.is_from_ready_pod and candidate.namespace == finding.namespace
-    return is_own_pod and finding.code in {"SVC-NOEP", "SVC-SELECTOR"}  # a ready pod is an endpoint, whatever it logs
+    return is_own_pod and finding.code in list_codes("no-endpoints")
 
 
 def order_findings(graph: DependencyGraph, findings_by_id: dict[str, FindingDraft]) -> Iterator[FindingDraft]:
@@ -449,7 +448,7 @@ def order_findings(graph: DependencyGraph, findings_by_id: dict[str, FindingDraf
 
     def rank_consequence(finding: FindingDraft) -> tuple[int, bool, int, str]:
         """Sort consequences by severity, with outages first within each severity."""
-        return SEVERITY_ORDER[finding.severity], finding.code not in {OUTAGE, PARTITION}, -weight(finding), finding.id
+        return SEVERITY_ORDER[finding.severity], finding.code not in list_codes("outage"), -weight(finding), finding.id
 
     def walk(parent: str | None) -> Iterator[FindingDraft]:
         for finding in sorted(children.get(parent, ()), key=rank_root if parent is None else rank_consequence):

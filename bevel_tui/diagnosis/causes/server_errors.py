@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.causes.server_lookup import (
     find_gateways,
     find_mentioned_servers,
@@ -52,10 +53,6 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 #: the key of a log (``namespace/pod/container``) and one of its lines
 LoggedLine = tuple[str, str]
 
-#: codes for clients that cannot reach their server
-_UNREACHED = frozenset({"POD-CONNECT", "VLT-NET"})
-#: codes for pods whose volume the storage driver cannot provide
-_VOLUME_FAILURES = frozenset({"MOUNT-FAIL", "POD-ATTACH"})
 _QUOTED_NAME = LazyRegex(r"(?i)['\"\[]([a-z][\w.-]{3,})['\"\]/]")
 #: seconds before and after a client exits in which a server's log entry may refer to the client's last request
 _SECONDS_BEFORE_EXIT = 10
@@ -70,7 +67,7 @@ def find_server_error(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue 
     A client's Services are blamed if they are down, or if the client logged no error of its own. For other failures,
     errors from the server's pods or from the storage driver are quoted.
     """
-    if finding.code in _VOLUME_FAILURES:
+    if finding.code in list_codes("volume-failure"):
         return _quote_driver_error(snapshot, finding)
     if finding.code == "POD-LOG":
         return _quote_mentioned_error(snapshot, finding)
@@ -80,7 +77,7 @@ def find_server_error(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue 
     if is_failed_webhook_call(finding) and not is_client:
         webhooks = list_ready_pods(snapshot, list_named_services(snapshot, finding))
         return _quote_error(finding, _select_lines(snapshot, webhooks, is_problem_line))
-    may_blame = is_client or finding.code in _UNREACHED
+    may_blame = is_client or finding.code in list_codes("unreached-server")
     if may_blame and (services := _list_blamed_services(snapshot, finding)):
         return Clue(blames=tuple(identify_object("Service", service) for service in services))
     return _quote_server_error(snapshot, finding) if is_client else None

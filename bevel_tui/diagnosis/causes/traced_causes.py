@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from bevel_tui.reachability.trace.elimination import HERE, is_before_address
 from bevel_tui.records.findings import FindingDraft
-from bevel_tui.records.trace import LOST
+from bevel_tui.records.trace import LOST, UNCONNECTED, PathTrace
 
 _IN_FRONT = ("address", "node-port")
 
@@ -58,4 +58,20 @@ def _locate_stop(finding: FindingDraft) -> tuple[object, ...] | None:
     gateway_outcomes = {one.outcome for one in trace.get_hop("gateway").attempts}
     if trace.stops_at == "gateway" and "ok" in gateway_outcomes and gateway_outcomes & LOST:
         return (*place, "between machines")
-    return (*place, finding.advice)
+    return (*place, *_identify_failing_part(trace))
+
+
+def _identify_failing_part(trace: PathTrace) -> tuple[object, ...]:
+    """Return what tells two faults at the same kind of hop apart."""
+    if trace.stops_at is None:  # the failure did not recur
+        return ()
+    if trace.stops_at == "dns":
+        return (trace.outcome,)
+    failures = trace.get_hop("gateway").list_failures()
+    if trace.stops_at != "gateway" or not failures:
+        return (trace.facts.service,)
+    if trace.outcome in UNCONNECTED or failures[0].outcome not in LOST:  # the gateway fails, whatever is behind it
+        return trace.facts.gateway, trace.outcome in UNCONNECTED
+    machines = {one.machine for one in trace.get_hop("pod").attempts}
+    namespace = trace.facts.service.partition("/")[0]
+    return namespace, trace.facts.policies_behind_gateway or machines or trace.facts.service

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import find_failed_lookup
 from bevel_tui.diagnosis.object_fields import (
@@ -62,12 +63,8 @@ _NO_LEASE = "resource lock"
 _STALE_RULES = (_NO_UPDATES, "iptables-restore", "nftables sync failed", "route", "Route", "MTU")
 #: the kubelet cannot get a Secret or ConfigMap from the API server
 _UNSYNCED = LazyRegex(r"failed to sync (?:secret|configmap) cache")
-_CONNECTIONS = frozenset({"POD-CONNECT", "POD-RESOLVE", "VLT-NET"})
 #: volume errors that involve a CSI driver
 _DRIVER_CALL = LazyRegex(r"(?i)rpc error|\bcsi|NodeID|timed out")
-#: codes for missing or wrong DNS records, and for pods and nodes without a network
-_DNS_CODES = frozenset({"DNS-RECORD", "DNS-WRONG", "DNS-EXTERNAL"})
-_NO_NETWORK_CODES = frozenset({"POD-SANDBOX", "NODE-NETWORK", "NODE-NOTREADY"})
 
 
 def find_waits(snapshot: ClusterSnapshot, findings: Iterable[FindingDraft]) -> Iterator[Wait]:
@@ -191,7 +188,7 @@ def _find_controller_waits(finding: FindingDraft) -> Iterator[Wait]:
         yield Wait(key, "releases", subject=f'"name":"{finding.name}","namespace":"{finding.namespace}"')
     elif finding.code == "NODE-UNINIT" and "cloudprovider" in finding.facts.quotation:
         yield Wait(key, "cloud")
-    elif finding.code in _NO_NETWORK_CODES:
+    elif finding.code in list_codes("awaits-network"):
         yield Wait(key, "network")
 
 
@@ -221,7 +218,7 @@ def _find_address_waits(snapshot: ClusterSnapshot, findings: Sequence[FindingDra
         for service in filter(has_balancer_address, snapshot.of("Service")):
             if snapshot.covers(service.namespace):
                 yield _make_balancer_wait(service)
-    if any(finding.code in _DNS_CODES for finding in findings):
+    if any(finding.code in list_codes("awaits-external-dns") for finding in findings):
         # without an annotated Service, external-dns reads the hosts of routes
         domain_waits = (Wait(f"Domain//{finding.name}", "records") for finding in findings if finding.kind == "Domain")
         yield from _list_record_waits(snapshot) or domain_waits
@@ -269,7 +266,7 @@ def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: FindingDraft) -> 
         yield from _make_traffic_waits(pod)
     if finding.code == "MOUNT-FAIL" and _UNSYNCED.search(finding.facts.quotation):
         yield Wait(identify_object("Pod", pod), CONTROL_PLANE, "kube-apiserver", _NO_UPDATES)
-    if finding.code in {"MOUNT-FAIL", "POD-ATTACH"} and any(map(_DRIVER_CALL.search, finding.evidence)):
+    if finding.code in list_codes("volume-failure") and any(map(_DRIVER_CALL.search, finding.evidence)):
         yield from _find_mount_waits(snapshot, pod)
 
 
@@ -282,7 +279,7 @@ def _find_mount_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait]:
 
 
 def _has_lost_packets(finding: FindingDraft) -> bool:
-    if finding.code in _CONNECTIONS and any(map(_PACKET_LOSS.search, finding.evidence)):
+    if finding.code in list_codes("sign-of-packet-loss") and any(map(_PACKET_LOSS.search, finding.evidence)):
         return True
     lookup = find_failed_lookup(finding)
     if lookup and (lookup.is_unanswered or not lookup.host):

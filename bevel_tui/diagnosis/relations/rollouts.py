@@ -35,7 +35,7 @@ WRONG_CERTIFICATE = frozenset({"tls-wrong-name", "tls-other-ca", "tls-expired"})
 
 def is_transient_connection_code(code: str) -> bool:
     """Return whether a code stands for a connection failure that clears up once the other side is ready again."""
-    return code in {"POD-CONNECT", "POD-RESOLVE"} or any(p.passes and p.problem.code == code for p in log_patterns())
+    return code in list_codes("passes-at-startup") or any(p.passes and p.problem.code == code for p in log_patterns())
 
 
 def is_ending(snapshot: ClusterSnapshot, pod: Pod) -> bool:
@@ -141,7 +141,7 @@ def downgrade_rollout_crashes(findings: Iterable[FindingDraft]) -> list[FindingD
     adjusted = []
     for finding in findings:
         is_waiting = (finding.cluster, finding.namespace, finding.name) in waits
-        if is_waiting and finding.code in {"POD-CRASH", "POD-INIT"}:
+        if is_waiting and finding.code in list_codes("crash"):
             adjusted.append(replace(finding, severity="info"))
         else:
             adjusted.append(finding)

@@ -28,9 +28,6 @@ from bevel_tui.records.findings import Clue, FindingDraft
 from bevel_tui.records.remedy import Basis, Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: codes for connections that a component refused
-_CONNECTIONS = frozenset({"FAB-ORDERER", "POD-CONNECT"})
-
 
 def _has_general_remedy(finding: FindingDraft) -> bool:
     return finding.advice.basis is Basis.GENERAL
@@ -58,6 +55,7 @@ def _derive_option(quotation: QuotedMessage) -> Remedy | None:
 
 Derivation = Callable[[QuotedMessage], Remedy | None]
 
+_CONNECTIONS = list_codes("quotes-address")
 _LOGS = list_codes("quotes-log")
 _MESSAGES = list_codes("quotes-message")
 #: the first remedy wins, so the most specific derivations come first
@@ -66,13 +64,13 @@ _DERIVATIONS: tuple[tuple[frozenset[str], Derivation], ...] = (
     (_LOGS | _MESSAGES | {"FLUX-NOTREADY"}, derive_definition),
     (_LOGS | _MESSAGES, derive_api_version),
     (_MESSAGES, derive_limit_range),
-    (frozenset({"EVENT", "WL-CREATE"}), derive_field),
+    (list_codes("quotes-field"), derive_field),
     (_LOGS | _MESSAGES, derive_object),
     (_LOGS, _derive_option),
     (_LOGS | {"DATA-OWNER"}, derive_file_access),
     (_LOGS, derive_file),
     (frozenset({"PVC-FULL"}), derive_full_volume),
-    (_LOGS | _CONNECTIONS | {"POD-EGRESS", "VLT-NET"}, derive_mesh),
+    (_LOGS | _CONNECTIONS | list_codes("egress"), derive_mesh),
     (_LOGS | _CONNECTIONS | {"POD-SANDBOX"}, derive_api_server),
     (_LOGS | _CONNECTIONS, _derive_unreachable),
 )

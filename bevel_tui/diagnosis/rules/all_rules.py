@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from importlib import import_module
 
-from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.catalogue import BY_CODE, list_codes
 from bevel_tui.diagnosis.finding import CLUSTER_RULES, SNAPSHOT_RULES, Pending
 from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes
 from bevel_tui.diagnosis.rules import api_access, waiting_gateways
@@ -57,4 +57,4 @@ def _concerns_networks(snapshot: ClusterSnapshot, finding: FindingDraft) -> bool
 
 def is_possible_cause(finding: FindingDraft) -> bool:
     """Return whether a finding from outside a network's namespaces could explain a problem in the network."""
-    return finding.kind == "Pod" or finding.code in {"FLUX-NOTREADY", "WL-CREATE"}
+    return finding.kind == "Pod" or finding.code in list_codes("crosses-namespaces")

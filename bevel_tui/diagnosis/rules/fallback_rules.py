@@ -39,8 +39,6 @@ from bevel_tui.records.objects import (
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 
-#: the codes that this module reports. `diagnose` drops these findings if other findings explain them
-CODES = frozenset({"EVENT", "CONDITION", "POD-STATE"})
 #: how long a problem must last before it is reported, and before it counts as an error
 _GRACE_SECONDS = 60.0
 _ERROR_AFTER_SECONDS = 180.0

@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from functools import cache
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table, match_entries
@@ -50,7 +51,7 @@ _CONTEXT_LINES = 3
 
 def is_failed_connection(code: str) -> bool:
     """Return whether a finding code describes a failed connection, which a network policy could cause."""
-    return code in {"POD-EGRESS", "VLT-NET"} or is_transient_connection_code(code)
+    return code in list_codes("egress") or is_transient_connection_code(code)
 
 
 @cache

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.finding import locate
 from bevel_tui.diagnosis.object_fields import find_service_pods, has_address, read_logs, selects
 from bevel_tui.records.commands import kubectl
@@ -16,7 +17,6 @@ from bevel_tui.records.objects import KubeService, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 _LOG_LINE = "does not (yet) have ingress points"
-_SYMPTOMS = frozenset({"POD-CRASH", "POD-PROBE", "GW-DOWN", "SVC-NOEP"})
 
 
 def drop_gateway_symptoms(snapshot: ClusterSnapshot, findings: Iterable[FindingDraft]) -> Iterator[FindingDraft]:
@@ -25,7 +25,7 @@ def drop_gateway_symptoms(snapshot: ClusterSnapshot, findings: Iterable[FindingD
     Once the load balancer has an address, replace any crash finding left over from the wait with an explanation.
     """
     for finding in findings:
-        pod = _find_pod(snapshot, finding) if finding.code in _SYMPTOMS else Pod(None)
+        pod = _find_pod(snapshot, finding) if finding.code in list_codes("awaits-address") else Pod(None)
         service = _find_load_balancer(snapshot, finding.namespace, pod)
         if service is None:
             yield finding

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.diagnosis.catalogue import CodeRole, list_codes
 from bevel_tui.diagnosis.causes.circumstances import NODE_MEMORY
 from bevel_tui.diagnosis.relations.failed_checks import is_unreached_address
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, find_store, identify_secret
@@ -32,32 +33,29 @@ from bevel_tui.records.steps import ObjectRef
 
 
 class RelatedKind(NamedTuple):
-    """A kind to read when a finding has one of the `codes`.
+    """A kind to read when a finding has a code with this `role`.
 
     If `namespaced` is true, only the finding's namespace is read.
     """
 
-    codes: frozenset[str]
+    role: CodeRole
     api_version: str
     kind: str
     namespaced: bool = True
 
 
-#: finding codes for missing Secrets, which cert-manager may be responsible for, and for certificates that the gateway
-#: cannot use
-_TLS = frozenset({"POD-CFG", "POD-MOUNT", "TLS-MISSING", "TLS-SERVED"})
 _CERT_MANAGER = "cert-manager.io/v1"
 _ACME = "acme.cert-manager.io/v1"
 #: event reasons that indicate packet loss [node-problem-detector; the node monitoring agent of EKS]
 _PACKET_LOSSES = ("Conntrack", "PPSExceeded")
 RELATED: tuple[RelatedKind, ...] = (
-    RelatedKind(frozenset({"NODE-NOTREADY"}), "certificates.k8s.io/v1", "CertificateSigningRequest", namespaced=False),
-    RelatedKind(_TLS, _CERT_MANAGER, "Certificate"),
-    RelatedKind(_TLS, _CERT_MANAGER, "CertificateRequest"),
-    RelatedKind(_TLS, _CERT_MANAGER, "Issuer"),
-    RelatedKind(_TLS, _CERT_MANAGER, "ClusterIssuer", namespaced=False),
-    RelatedKind(_TLS, _ACME, "Order"),
-    RelatedKind(_TLS, _ACME, "Challenge"),
+    RelatedKind("awaits-approval", "certificates.k8s.io/v1", "CertificateSigningRequest", namespaced=False),
+    RelatedKind("awaits-certificate", _CERT_MANAGER, "Certificate"),
+    RelatedKind("awaits-certificate", _CERT_MANAGER, "CertificateRequest"),
+    RelatedKind("awaits-certificate", _CERT_MANAGER, "Issuer"),
+    RelatedKind("awaits-certificate", _CERT_MANAGER, "ClusterIssuer", namespaced=False),
+    RelatedKind("awaits-certificate", _ACME, "Order"),
+    RelatedKind("awaits-certificate", _ACME, "Challenge"),
 )
 
 
@@ -133,7 +131,7 @@ def _list_related_kinds(
     for related in RELATED:
         places: set[str | None] = set()
         for finding in findings:
-            if finding.code not in related.codes:
+            if finding.code not in list_codes(related.role):
                 continue
             if not related.namespaced:
                 places.add(None)

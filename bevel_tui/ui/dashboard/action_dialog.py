@@ -8,6 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from bevel_tui.api.repairs import is_fix
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.errors import BevelError
@@ -16,7 +17,6 @@ from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
 from bevel_tui.ui.widgets.dialog import CLOSE, NOT_NOW, DialogButton, ask_minutes, show_choice_dialog, show_waiting
 from bevel_tui.views import text_width
-from bevel_tui.views.dashboard.network_list import RENEWABLE
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
@@ -50,7 +50,7 @@ def format_action_label(action: Action, *others: Action) -> str:
 
 def find_managed_verb(finding: Finding) -> str:
     """Return the name of the `NetworkActions` method that resolves a finding, or an empty string if there is none."""
-    if finding.code in RENEWABLE:
+    if finding.code in list_codes("needs-renewal"):
         return "renew"
     command = finding.advice.command
     return command.subcommand if command and command.subcommand in _MANAGED_VERBS else ""

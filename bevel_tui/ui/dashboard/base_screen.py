@@ -12,6 +12,7 @@ from textual.app import SuspendNotSupported
 from textual.binding import Binding, BindingType
 from textual.widget import Widget
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
@@ -30,8 +31,6 @@ from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.problems import format_problem, from_finding
 from bevel_tui.views.state_labels import clean
 
-#: Findings that the user resolves by setting DNS records
-_RECORD_CODES = ("DNS-RECORD", "DNS-WRONG")
 ACT = Binding("a", "act", "Actions", id="dashboard.act", tooltip="Choose an action, then confirm it")
 #: Bindings for screens that list objects or findings
 INSPECT = (
@@ -141,7 +140,7 @@ class SourceScreen(BaseScreen):
         if finding is not None:
             texts = [("Command", finding.command)] if finding.command else []
             texts.append(("Finding", format_problem(from_finding(finding), evidence=True)))
-            if finding.code in _RECORD_CODES:
+            if finding.code in list_codes("needs-records"):
                 self.run_worker(self._offer_records(finding, texts), name="records", group="records", exclusive=True)
             else:
                 self.app.push_screen(CopyDialog(*texts))

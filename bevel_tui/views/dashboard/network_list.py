@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.certificate_list import expiry
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -22,9 +23,6 @@ from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.views.text_width import Canvas
 from bevel_tui.views.time_formats import format_time_left
-
-#: the codes of findings that a certificate renewal resolves
-RENEWABLE = frozenset({"TLS-EXPIRING", "TLS-EXPIRED"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,7 +100,7 @@ def _describe_most_urgent(snapshot: Snapshot, rows: Overview, problems: Sequence
     if not problems:
         note = next((row.note for row in rows.clusters if row.note), "")
         return note or ("Insecure settings" if list_exposures(snapshot.checks) else "")
-    certificates = expiry(snapshot).certificates if problems[0].code in RENEWABLE else ()
+    certificates = expiry(snapshot).certificates if problems[0].code in list_codes("needs-renewal") else ()
     if certificates:
         return f"Certificates: {format_time_left(certificates[0].left)}"
     others = len(group_by_cause(problems)) - 1
