@@ -1,4 +1,4 @@
-"""Draw the reachability table, which is shared by the wizard's last screen, the dashboard, `check` and the report.
+"""Draw the reachability table, as one origin sees it, for `check`, the report and the details of `host_matrix`.
 
 Each of them shows the summary first, then the table, and then descriptions of the problems.
 """
@@ -15,7 +15,7 @@ from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views import host_rows
-from bevel_tui.views.checks import cells, place
+from bevel_tui.views.checks import place
 from bevel_tui.views.host_rows import HERE, PENDING, STAGES, HostRow, is_bad
 from bevel_tui.views.problems import draw_problem, from_check
 from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
@@ -158,15 +158,11 @@ def draw_reachability_summary(rows_by_origin: RowsByOrigin, canvas: Canvas) -> l
     return draw_headline(canvas, *summarize_reachability(rows_by_origin))
 
 
-def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brief: bool = False) -> Span:
-    """Draw an origin's state symbol and name.
-
-    Unless `is_brief` is true, add a note if some hostnames were not fully tested.
-    """
+def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas) -> Span:
+    """Draw an origin's state symbol and name."""
     state = evaluate_origin(rows)
     state = _SHOWN_AS.get(state, state)
-    scope = " (partly tested)" if state == "unknown" and not is_brief else ""
-    return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}{scope}", style(state))
+    return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}", style(state))
 
 
 def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
@@ -249,28 +245,15 @@ class _Columns:
             yield " " * (2 - len(self._gap)), ""
 
 
-def draw_paths(checks: Sequence[CheckResult], canvas: Canvas) -> list[Line]:
-    """Draw a matrix that shows whether each origin (row) can reach each cluster (column).
-
-    It is empty if no probe pod has run.
-    """
-    paths = cells(checks)
-    clusters = sorted({cluster for row in paths.values() for cluster in row})
-    if not clusters:
-        return []
-    first = max(len(name_origin(origin)) for origin in paths) + 2
-    width = max(3, min(max(map(len, clusters)) + 2, (canvas.width - first) // len(clusters)))
-    titles = ((canvas.column(name, width - 1) + " ", "dim") for name in clusters)
-    lines = [canvas.fit(("from / to".ljust(first), "dim"), *titles)]
-    for origin in sorted(paths, key=lambda origin: (origin != HERE, origin)):
-        states = [paths[origin].get(cluster, "skipped") for cluster in clusters]
-        name = (name_origin(origin).ljust(first), style("failed") if "failed" in states else "")
-        lines.append(canvas.fit(name, *(_draw_path(state, width) for state in states)))
-    return lines
-
-
-def _draw_path(state: str, width: int) -> Span:
-    return f"{glyph(state)} {'failed' if state == 'failed' and width > 8 else ''}".ljust(width), style(state)
+def draw_stages(row: HostRow, canvas: Canvas) -> Iterator[Span]:
+    """Draw the stages of one connection in a line, followed by its result and duration."""
+    for title, state in zip(STAGES, row.stages, strict=True):
+        if state:
+            yield f"{title} ", ""
+            yield f"{_get_stage_sign(state, canvas)}  ", style(_SHOWN_AS.get(state, state))
+    yield row.answer, style(row.state) if is_bad(row.state) else ""
+    if row.seconds:
+        yield f"  {_format_time(row.seconds)}", "dim"
 
 
 def _get_stage_sign(state: str, canvas: Canvas) -> str:
@@ -293,9 +276,6 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     if not row.checks:
         title = row.host
         text = "Its checks have not started yet."
-    elif row.size > 1:
-        title = f"{row.size} hostnames in {row.cluster}: {row.answer}."
-        return wrap(canvas, sign, (title, "bold"), " Press Enter to list them.")
     elif origin != HERE:
         steps = [words for words, state in zip(_POD_STEPS, row.stages, strict=False) if state == "ok"]
         title = row.host
@@ -319,7 +299,7 @@ def explain_path(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     """Describe the selected row in detail, with its problem and evidence, followed by each link on the path to the
     host.
     """
-    has_links = origin == HERE and bool(row.host and row.checks) and row.size == 1
+    has_links = origin == HERE and bool(row.host and row.checks)
     if row.problem is None and not has_links:
         return explain_row(row, origin, canvas)
     lines = [*wrap(canvas, (row.host, "bold")), ()] if row.host else []
@@ -350,9 +330,6 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
     """
     checks = list(checks)
     if any(check.status == "failed" and check.trace for check in checks):
-        from bevel_tui.diagnosis.health.observations import reconcile_checks  # only needed after a failure
-
-        checks = reconcile_checks(checks)
         # these would only repeat the trace
         checks = [one for one in checks if one.trace or (one.id != "ledger-works" and one.code != "path-everywhere")]
     groups: dict[tuple[str, str, str | None], list[CheckResult]] = {}

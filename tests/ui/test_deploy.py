@@ -296,11 +296,11 @@ async def test_keys_lead_from_the_failure_to_each_origin():
         panel = shown.app.screen.query_one(ReachabilityPanel)
         assert (panel.origin, panel.selected.state) == ("east", "failed")
         assert "Open port 443." in shown.text
-        await shown.press("left", "end")
-        assert (panel.origin, panel.selected.host) == ("here", "member-carrier-1ws.west.example.test")
-        assert "member-carrier-1ws " in shown.text
+        await shown.press("left", "end", "enter", "end")
+        assert (panel.origin, panel.selected.host) == ("here", "validator-4ws.east.example.test")
+        assert "From this machine: DNS ✓  TCP ✓  Route ✓  accepts WebSocket" in shown.text
         await shown.press("u")
-        assert (panel.origin, {row.state for row in panel.rows}) == ("east", {"failed"})  # this machine has no problem
+        assert (panel.origin, {row.worst.state for row in panel.rows}) == ("east", {"failed"})
         await shown.press("y", "down", "enter")
         assert "eth_blockNumber" in shown.app.clipboard
         await shown.press("o")
@@ -318,7 +318,10 @@ async def test_the_mouse_chooses_an_origin_and_opens_a_name():
             await shown.redraw()
 
         await shown.press("r")
-        await click("✓ this machine")
+        await click("this machine")
+        assert shown.app.screen.query_one(ReachabilityPanel).origin == "here"
+        await click("15 hosts")
+        await click("15 hosts")
         await click("validator-2rpc")
         await click("validator-2rpc")
         assert isinstance(shown.app.screen, CheckScreen)

@@ -121,7 +121,7 @@ def _draw_origins(shown: str, rows_by_origin: host_table.RowsByOrigin, canvas: C
         title.append(("   also from", "dim"))
     for origin, rows in rows_by_origin.items():
         if origin != shown:
-            title += [("  ", ""), host_table.draw_origin(origin, rows, canvas, is_brief=True)]
+            title += [("  ", ""), host_table.draw_origin(origin, rows, canvas)]
     if any(host_table.evaluate_origin(rows) == "unknown" for name, rows in rows_by_origin.items() if name != shown):
         title.append(("  (? = partly tested)", "dim"))
     return title

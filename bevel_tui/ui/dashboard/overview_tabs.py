@@ -47,7 +47,6 @@ class OverviewTabs(TabbedBox):
         self._is_chosen = False
         self._titles_by_tab = dict(TABS)
         self._usage_seen = 0
-        self._tests_seen = source.link_tests.count
 
     def compose(self) -> ComposeResult:
         with ContentSwitcher(id="tabs", initial=self.current):
@@ -65,9 +64,6 @@ class OverviewTabs(TabbedBox):
         self.query_one(ClustersTab).draw()
         self.query_one(NodesTab).draw()
         self.query_one(ReachabilityPanel).show_checks(snapshot.checks)
-        if self._tests_seen != self._source.link_tests.count:
-            self._tests_seen = self._source.link_tests.count
-            self.query_one(ReachabilityPanel).show_clusters()
         self.query_one(ChangesTab).draw()
         causes = len(group_by_cause(self._source.diagnosis.roots))
         has_failed = any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks)

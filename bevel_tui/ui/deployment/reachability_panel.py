@@ -1,4 +1,4 @@
-"""The reachability table, with a tab for each origin of the checks and details of the selected row.
+"""The reachability matrix, with a column for each origin of the checks and details of the selected cell.
 
 The column titles and the details stay fixed while the rows scroll, so the widget tracks its own scroll position and
 renders only the lines that fit.
@@ -7,9 +7,9 @@ renders only the lines that fit.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import ClassVar
 
-from rich.cells import cell_len
 from textual import events, on
 from textual.binding import Binding, BindingType
 from textual.strip import Strip
@@ -17,35 +17,28 @@ from textual.strip import Strip
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views import host_table
-from bevel_tui.views.host_rows import GATEWAY_ONLY, HERE, HostRow, fold_rows, is_bad, list_rows_by_origin
-from bevel_tui.views.state_labels import Line, Span
-from bevel_tui.views.text_filter import is_match
-from bevel_tui.views.text_width import Canvas, measure
+from bevel_tui.views import host_matrix
+from bevel_tui.views.host_matrix import MatrixColumns, MatrixRow
+from bevel_tui.views.host_rows import HERE, HostRow, is_bad, list_rows_by_origin
+from bevel_tui.views.state_labels import Line
+from bevel_tui.views.text_width import Canvas
 
-#: The minimum width for showing the details beside the table, which is then `_TABLE_WIDTH` cells wide
-_MIN_SIDE_BY_SIDE_WIDTH = 126
-_TABLE_WIDTH = 84
 #: The minimum height at which the details below the table list every hop on the path to a host
 _MIN_TALL_HEIGHT = 22
 
 
-def _count_hidden(**sides: Sequence[host_table.TableLine]) -> str:
-    counts = {side: sum(entry.row is not None for entry in entries) for side, entries in sides.items()}
-    return ", ".join(f"{count} more {side}" for side, count in counts.items() if count)
-
-
 class ReachabilityPanel(Lines):
-    """Shows check results with one row per hostname. The first failure is selected until the user picks a row."""
+    """Shows check results by hostname and origin. The first failure is selected until the user picks a cell."""
 
     help_text = (
-        "\n\nUse Left and Right to switch where the checks ran from. Press Enter to see all checks for a hostname.\n\n"
-        "Each row shows the stages of a connection: DNS, TCP, TLS and the node's response. ✓ passed, ✗ failed, ! warning, "
-        "· not tested because an earlier stage failed. Route is the path from the gateway to the node's pods."
+        "\n\nEach column is a place that the checks ran from. Use Left and Right to see its details. Hostnames with the same "
+        "results share a row. Press Enter to list them, or to see all checks for a hostname.\n\n"
+        "✓ passed, ✗ failed, ! warning, ? not tested, · pending, - only reachable inside its cluster. "
+        "Pods in other clusters only test the gateways. Route is the path from the gateway to the node's pods."
     )
     DEFAULT_CSS = "ReachabilityPanel { height: 1fr; overflow-y: hidden; }"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("enter", "open", "Details", id="hosts.open", tooltip="Show all checks for this hostname"),
+        Binding("enter", "open", "Details", id="hosts.open", tooltip="List the hostnames, or the checks for one"),
         Binding("left", "switch(-1)", "Previous origin", show=False, id="hosts.left"),
         Binding(
             "right",
@@ -68,21 +61,22 @@ class ReachabilityPanel(Lines):
         self.rows_by_origin: dict[str, list[HostRow]] = {}
         self._source: tuple[tuple[CheckResult, ...], bool] | None = None
         self._only_problems = False
-        #: The clusters whose collapsed rows the user has expanded
-        self._unfolded: set[str] = set()
+        #: One row for each hostname, and the rows that remain after filtering and grouping
+        self._hosts: list[MatrixRow] = []
+        self.rows: list[MatrixRow] = []
+        self._origins: list[str] = []
+        #: The keys of the groups that the user has expanded
+        self._opened: set[tuple[str, ...]] = set()
         #: The origin and row that the user selected, or None if they have not selected one yet
         self._origin: str | None = None
         self._key: tuple[str, ...] | None = None
         #: the first visible line of the table
         self._top = 0
-        self._table_width = 0
         self._usable_keys: tuple[object, ...] = ()
         self._shown_key: tuple[str, ...] | None = None
-        #: The lines to the right of the table, starting level with its column titles
-        self._beside: list[Line] = []
-        #: For mouse clicks: the row on each visible line, and the columns that each origin tab covers
-        self._row_at: dict[int, HostRow] = {}
-        self._origin_at: dict[str, range] = {}
+        #: For mouse clicks: the row on each visible line, and the positions of the columns
+        self._row_at: dict[int, MatrixRow] = {}
+        self._columns: MatrixColumns | None = None
 
     def show_checks(
         self, checks: Sequence[CheckResult], *, is_running: bool = False, planned: Sequence[tuple[str, str]] = ()
@@ -94,74 +88,62 @@ class ReachabilityPanel(Lines):
         if (tuple(checks), is_running) != self._source:
             self._source = (tuple(checks), is_running)
             self.rows_by_origin = list_rows_by_origin(checks, is_running=is_running, planned=planned)
-            self._draw()
-
-    def show_clusters(self) -> None:
-        """Switch to the results from a cluster, preferring one that has a failure."""
-        clusters = [origin for origin in self.rows_by_origin if origin != HERE]
-        if clusters:
-            self._show_origin(min(clusters, key=lambda origin: not self._has_failure(origin)))
+            self._hosts = host_matrix.join_origins(self.rows_by_origin)
+            origins = {*self.rows_by_origin, *(cluster for cluster, _ in planned if is_running)}
+            self._origins = sorted(origins, key=lambda origin: (origin != HERE, origin))
+            self._update_rows()
 
     def toggle_problems(self) -> None:
         """Toggle between showing all rows and only rows with problems."""
         self._only_problems = not self._only_problems
-        if self._only_problems and not self.rows:  # another origin may have problems
-            self._origin = None
-        self._draw()
+        self._origin = None
+        self._update_rows()
 
     def filter_by(self, pattern: str) -> str:
         """Show only the rows that match `pattern`, and return a summary of how many matched."""
         self.pattern = pattern
+        self._update_rows()
+        return f"{sum(len(row.hosts) for row in self.rows if not row.is_open)} of {len(self._hosts)}"
+
+    def _update_rows(self) -> None:
+        rows = [row for row in self._hosts if is_bad(row.worst.state) or not self._only_problems]
+        if self.pattern:
+            self.rows = host_matrix.filter_rows(rows, self.pattern)
+        else:
+            self.rows = host_matrix.group_rows(rows, self._opened)
         self._draw()
-        return f"{len(self.rows)} of {len(self.rows_by_origin.get(self.origin, ()))}"
 
     @property
-    def origin(self) -> str:
-        """The origin of the displayed checks, which is either this machine or a cluster."""
-        if self._origin is not None and self._origin in self.rows_by_origin:
-            return self._origin
-        return min(self.rows_by_origin, key=lambda origin: not self._has_failure(origin), default=HERE)
-
-    @property
-    def rows(self) -> list[HostRow]:
-        """The rows that pass the filters. If any row has failed, similar rows are collapsed into one."""
-        rows = [
-            row
-            for row in self.rows_by_origin.get(self.origin, ())
-            if (is_bad(row.state) or not self._only_problems) and is_match(f"{row.host} {row.answer}", self.pattern)
-        ]
-        if not self.pattern and any(row.state == "failed" for row in rows):
-            return fold_rows(rows, keep=self._unfolded)
-        return rows
-
-    @property
-    def selected(self) -> HostRow | None:
-        """The selected row."""
+    def _row(self) -> MatrixRow | None:
         return min(self.rows, key=lambda row: row.key != self._key, default=None)
 
     @property
-    def _has_details_beside(self) -> bool:
-        """Whether the details are shown beside the table rather than below it.
-
-        If a check has failed, they always go below, because the fix needs the full width.
-        """
-        return self.room >= _MIN_SIDE_BY_SIDE_WIDTH and not (self.rows_by_origin and self._has_failure(self.origin))
+    def origin(self) -> str:
+        """The selected column. Until the user picks one, it follows the selected row's problem."""
+        if self._origin is not None and self._origin in self._origins:
+            return self._origin
+        return self._row.worst_origin if self._row is not None else HERE
 
     @property
-    def _is_tall(self) -> bool:
-        return self.content_region.height >= _MIN_TALL_HEIGHT
+    def selected(self) -> HostRow | None:
+        """The selected result. A group with a problem is represented by its first hostname."""
+        row = self._row
+        if row is None:
+            return None
+        cell = row.cells.get(self.origin, row.worst)
+        return cell if row.is_open is None or is_bad(cell.state) else replace(cell, host=row.label)
 
-    def _has_failure(self, origin: str) -> bool:
-        return host_table.evaluate_origin(self.rows_by_origin[origin]) == "failed"
+    @property
+    def _is_running(self) -> bool:
+        return self._source is not None and self._source[1]
 
     # ------------------------------------------------------------ drawing
 
     @on(events.Resize)
     def _draw(self) -> None:
         canvas = Canvas(self.room, self.content_region.height)
-        selected = self.selected
+        selected = self._row
         self._row_at = {}
-        self._beside = []
         self._shown_key = selected.key if selected else None
         usable_keys = (self.check_action("open", ()), self.check_action("switch", ()), self._shown_key)
         if usable_keys != self._usable_keys:
@@ -170,86 +152,51 @@ class ReachabilityPanel(Lines):
         if not canvas.height:
             return
         if selected is None:
-            origins = [self._draw_origins(canvas), ()] if self.rows_by_origin else []
-            self.show([*origins, canvas.fit((f" {self._explain_no_rows()}", "dim"))])
+            self.show([canvas.fit((f" {self._explain_no_rows()}", "dim"))])
             return
-        if self._has_details_beside:
-            self._table_width = _TABLE_WIDTH
-            table = self._draw_table(selected, canvas, canvas.height)
-            details = host_table.explain_path(selected, self.origin, Canvas(canvas.width - _TABLE_WIDTH - 4))
-            self._beside = [((" │ ", "dim"), *line) for line in [*details, *[()] * canvas.height][: canvas.height - 2]]
-            self.show(table)
-        else:
-            self._table_width = canvas.width
-            explain = host_table.explain_path if self._is_tall else host_table.explain_row
-            details = explain(selected, self.origin, Canvas(canvas.width - 1))
-            # A minimum height stops the rows from jumping when the selection moves.
-            details_height = min(max(len(details), 4), max(1, canvas.height // 2 - 1))
-            table = self._draw_table(selected, canvas, canvas.height - details_height)
-            self.show([*table, *(((" ", ""), *line) for line in details[: canvas.height - len(table)])])
+        # A fix needs more room than a result that has passed.
+        reserved = min(len(self._explain(selected, canvas.height)), canvas.height // 2)
+        if not is_bad(selected.worst.state):
+            reserved = canvas.height // 3
+        table = self._draw_table(selected, canvas, canvas.height - reserved)
+        self.show([*table, *self._explain(selected, canvas.height - len(table))])
         self.refresh()
 
-    def _draw_table(self, selected: HostRow, canvas: Canvas, height: int) -> list[Line]:
-        """Render the origin tabs, the column titles, the rows around the selection, and a count of the hidden rows."""
-        titles, *table = host_table.draw_table(self.rows, Canvas(self._table_width))
-        lines = [self._draw_origins(canvas), *([()] if self._table_width < canvas.width else []), titles.line]
-        room = max(1, min(len(table), height - len(lines) - 1))
-        cursor = [entry.row for entry in table].index(selected)
-        self._top = max(0, min(self._top, cursor - 1, len(table) - room), cursor - room + 1)
-        for line, row in table[self._top : self._top + room]:
-            if row is not None:
-                self._row_at[len(lines)] = row
-            (sign, kind), *rest = line
-            lines.append(((">" + sign[1:], kind), *rest) if row == selected else line)
-        more = _count_hidden(above=table[: self._top], below=table[self._top + room :])
-        if more or self._table_width == canvas.width:
-            lines.append(((" " + (f" {more} ──" if more else "").rjust(self._table_width - 1, "─"), "dim"),))
-        return lines
+    def _explain(self, row: MatrixRow, height: int) -> list[Line]:
+        is_tall = self.content_region.height >= _MIN_TALL_HEIGHT
+        lines = host_matrix.explain_cell(row, self.origin, Canvas(self.room - 1, height), is_detailed=is_tall)
+        return [((" ", ""), *line) for line in lines[: max(0, height)]]
+
+    def _draw_table(self, selected: MatrixRow, canvas: Canvas, height: int) -> list[Line]:
+        """Render the column titles, the rows around the selection, and a count of the hidden rows."""
+        rows = self.rows
+        self._columns = MatrixColumns(rows, self._origins, self.origin, canvas, is_running=self._is_running)
+        lines = self._columns.draw_titles()
+        room = max(1, min(len(rows), height - len(lines) - 1))
+        cursor = [row.key for row in rows].index(selected.key)
+        self._top = max(0, min(self._top, cursor - 1, len(rows) - room), cursor - room + 1)
+        for row in rows[self._top : self._top + room]:
+            self._row_at[len(lines)] = row
+            lines.append(self._columns.draw_row(row, is_selected=row is selected))
+        hidden = {"above": self._top, "below": len(rows) - self._top - room}
+        more = ", ".join(f"{count} more {side}" for side, count in hidden.items() if count)
+        return [*lines, ((" " + (f" {more} ──" if more else "").rjust(canvas.width - 1, "─"), "dim"),)]
 
     def _explain_no_rows(self) -> str:
         if self.pattern:
             return "No hostnames match the filter."
-        if self._only_problems and self.rows_by_origin:
-            return f"No problems from {host_table.name_origin(self.origin)}."
-        is_running = self._source is not None and self._source[1]
-        return "Hostnames appear here once their nodes have started." if is_running else "No hostnames were checked."
-
-    def _draw_origins(self, canvas: Canvas) -> Line:
-        """Render the origins as tabs. If they do not all fit, drop leading tabs so that the selected one is visible."""
-        is_brief = 30 * len(self.rows_by_origin) > canvas.width
-        tabs = {
-            name: host_table.draw_origin(name, rows, canvas, is_brief=is_brief)
-            for name, rows in self.rows_by_origin.items()
-        }
-        names = list(tabs)
-        current = self.origin
-        spans: list[Span] = [(" Checked from ", "dim")]
-        first = 0
-        last = names.index(current)
-        while first < last and sum(cell_len(tabs[name][0]) + 2 for name in names[first : last + 1]) > canvas.width - 17:
-            first += 1
-        spans += [("…", "dim")] if first else []
-        self._origin_at = {}
-        for name in names[first:]:
-            text, kind = tabs[name]
-            start = measure(spans)
-            spans.append((f" {text} ", "match" if name == current else kind))
-            self._origin_at[name] = range(start, start + cell_len(text) + 2)
-        is_partial = any(row.answer == GATEWAY_ONLY for rows in self.rows_by_origin.values() for row in rows)
-        note = "  pods only test the gateways"
-        has_room = measure(spans) + len(note) <= canvas.width
-        return canvas.fit(*spans, (note if is_brief and is_partial and has_room else "", "dim"))
+        if self._only_problems and self._hosts:
+            return "No check has found a problem."
+        return (
+            "Hostnames appear here once their nodes have started." if self._is_running else "No hostnames were checked."
+        )
 
     def render_line(self, y: int) -> Strip:
         """Render one line, highlighting it if it is the selected row."""
         row = self._row_at.get(y)
-        strip = super().render_line(y)
         if row is not None and row.key == self._shown_key:
-            strip = self.strip(self._shown[y], self.choose_cursor_style(has_failed=row.state == "failed"))
-        if not 0 <= y - 2 < len(self._beside):
-            return strip
-        left = strip.crop(0, self._table_width + 1)
-        return Strip.join([left, self.strip(self._beside[y - 2])]).crop(0, strip.cell_length)
+            return self.strip(self._shown[y], self.choose_cursor_style(has_failed=row.worst.state == "failed"))
+        return super().render_line(y)
 
     # ------------------------------------------------------------ keys and mouse
 
@@ -259,59 +206,47 @@ class ReachabilityPanel(Lines):
         "Next match" is always hidden, because the filter removes the rows that do not match.
         """
         if action == "open":
-            row = self.selected
-            return row is not None and bool(row.checks)
+            row = self._row
+            return row is not None and (row.is_open is not None or bool(row.worst.checks))
         if action == "switch":
-            return len(self.rows_by_origin) > 1
+            return len(self._origins) > 1
         return action != "match" and super().check_action(action, parameters)
 
     def action_move(self, by: int) -> None:
-        rows = self.rows
-        selected = self.selected
-        if selected is not None:
-            self._origin = self.origin
-            self._key = rows[max(0, min(rows.index(selected) + by, len(rows) - 1))].key
+        keys = [row.key for row in self.rows]
+        if self._row is not None:
+            self._key = keys[max(0, min(keys.index(self._row.key) + by, len(keys) - 1))]
             self._draw()
 
     def action_switch(self, by: int) -> None:
-        """Show the checks from the next or the previous origin."""
-        names = list(self.rows_by_origin)
-        if names:
-            self._show_origin(names[(names.index(self.origin) + by) % len(names)])
-
-    def _show_origin(self, origin: str) -> None:
-        self._origin = origin
-        self._key = None
-        self._top = 0
-        self._draw()
+        """Select the next or the previous origin."""
+        if self.origin in self._origins:
+            self._origin = self._origins[(self._origins.index(self.origin) + by) % len(self._origins)]
+            self._draw()
 
     def action_open(self) -> None:
-        """Show all checks for the selected row, or expand the row if it is a collapsed group."""
-        row = self.selected
-        if row is not None and row.size > 1:
-            self._unfolded.add(row.cluster)
-            self._key = next(each.key for each in self.rows if (each.cluster, each.state) == (row.cluster, row.state))
-            self._draw()
-        elif row is not None and row.checks:
-            self.app.push_screen(CheckScreen(*row.checks, title=row.host))
+        """Expand or collapse the selected group, or show all checks for the selected hostname."""
+        row = self._row
+        result = self.selected
+        if row is not None and row.is_open is not None:
+            self._opened ^= {row.key}
+            self._update_rows()
+        elif result is not None and result.checks:
+            self.app.push_screen(CheckScreen(*result.checks, title=result.host))
 
     def on_click(self, event: events.Click) -> None:
-        """Select the clicked origin or row. Clicking a row that is already selected opens it."""
+        """Select the clicked column, row or cell. Clicking what is already selected opens it."""
         offset = event.get_content_offset(self)
-        if offset is None:
+        if offset is None or self._columns is None or offset.y > max(self._row_at, default=-1):
             return
-        if offset.y == 0:
-            for origin, columns in self._origin_at.items():
-                if offset.x in columns:
-                    self._show_origin(origin)
-            return
+        origin = self._columns.find_origin(offset.x)
         row = self._row_at.get(offset.y)
-        if row is not None and offset.x <= self._table_width:
-            if row.key == self._shown_key:
+        if row is not None:
+            if row.key == self._shown_key and origin in (None, self.origin):
                 self.action_open()
-            self._origin = self.origin
             self._key = row.key
-            self._draw()
+        self._origin = origin or self._origin
+        self._draw()
 
     def on_mouse_scroll_down(self) -> None:
         self.action_move(1)

@@ -17,13 +17,13 @@ from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.text_screen import TextScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.checks import cells, ledger, ordered
+from bevel_tui.views.checks import ledger, ordered
 from bevel_tui.views.deployment.run_drawing import describe_reachability
 from bevel_tui.views.deployment.run_panels import ledger_line
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.endpoint_commands import call, draw_connection_help
-from bevel_tui.views.host_table import draw_paths, summarize_reachability
+from bevel_tui.views.host_table import summarize_reachability
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.run_parts import DONE
 from bevel_tui.views.state import RunView
@@ -126,18 +126,15 @@ class ReachScreen(BaseScreen):
         lines = draw_headline(canvas, state, sentence, badge=badge) + ledger_line(line, canvas, is_explained=has_failed)
         for problem in list_run_problems(view)[:1]:  # the map marks the affected nodes
             lines += draw_problem(problem, canvas, evidence=False)
-        return lines + _count_started_nodes(view, canvas) + self._draw_links(canvas, has_failed=has_failed)
+        return lines + _count_started_nodes(view, canvas) + self._draw_links(canvas)
 
-    def _draw_links(self, canvas: Canvas, *, has_failed: bool) -> list[Line]:
+    def _draw_links(self, canvas: Canvas) -> list[Line]:
         view = self._checked.view
         height = self.app.size.height
         if self.has_class("-tall") and len(view.clusters) == 2:
             drawing = describe_reachability(self.session.view, view.checks)
             return [(), *draw(drawing, Canvas(canvas.width, max(5, height // 7))).lines]
-        if has_failed and not any("failed" in row.values() for row in cells(view.checks).values()):
-            return []  # a grid of check marks would contradict the failed result
-        paths = draw_paths(view.checks, canvas) if 2 < len(view.clusters) < height // 3 - 2 else []
-        return [(), *paths] if paths else []
+        return []
 
     # ------------------------------------------------------------ actions
 
@@ -174,6 +171,7 @@ class ReachScreen(BaseScreen):
     def action_watch(self) -> None:
         deployment = self.session.deployment
         if deployment is not None and deployment.watch is not None:
+            self.session.is_past = True
             deployment.watch(self.app)
 
     def commands(self) -> Iterable[PaletteCommand]:

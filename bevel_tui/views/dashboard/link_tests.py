@@ -27,8 +27,6 @@ class LinkTests:
         self._clock = clock
         self._results: list[CheckResult] = []
         self._tested_at = 0.0
-        #: how many tests have finished
-        self.count = 0
         self._broken: set[Direction] | None = None
         self._latest: Snapshot | None = None
         self._broken_at_start: set[Direction] | None = None
@@ -52,7 +50,6 @@ class LinkTests:
         self._results = [result for result in results if result.vantage != "here"]
         self._tested_at = self._clock()
         self._broken = self._broken_at_start
-        self.count += 1
 
     def add_to(self, snapshot: Snapshot) -> Snapshot:
         """Return the snapshot with the results added. Call this for every snapshot, so that changes are noticed."""

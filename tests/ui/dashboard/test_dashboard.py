@@ -133,7 +133,7 @@ async def test_the_tab_of_checks_selects_the_first_failure() -> None:
         assert panel.selected.host == "member-carrier-1.west.example.test"
         await pilot.press("u")
         await settle(pilot)
-        assert panel.rows == [panel.selected]
+        assert {row.worst.state for row in panel.rows} == {"failed"}
 
 
 async def test_a_click_on_a_tab_shows_it() -> None:
