@@ -73,11 +73,12 @@ _ADDED: dict[str, str] = {
     "logs.tab-1": "1", "logs.tab-2": "2", "logs.tab-3": "3",
     "organizations.add": "plus,insert", "organizations.remove": "minus,delete",
     "reach.again": "r", "reach.all": "v", "reach.problems": "u", "review.editor": "E", "run.practise": "X",
+    "network.back-up": "B", "network.edit": "E", "run.back-up": "B", "run.edit": "E",
 }  # fmt: skip
 #: Rarely used actions. They are available from a menu or the command palette, and a keymap can bind them.
 _UNBOUND = (
     "dashboard.adopt", "dashboard.matrix", "dashboard.prompt", "dashboard.shell",
-    "network.add", "network.back-up", "network.close", "network.destroy", "network.edit", "network.renew", "network.restore",
+    "network.add", "network.close", "network.destroy", "network.renew", "network.restore",
 )  # fmt: skip
 #: The IDs of all key bindings, with their default keys.
 DEFAULTS: dict[str, str] = _RELEASED | _ADDED | dict.fromkeys(_UNBOUND, NO_KEY)

@@ -74,8 +74,8 @@ def create_key(path: Path) -> tuple[Path, str]:
 
 async def write_backups(
     network: Network, options: BackupOptions, cancel: Cancellation, *, tell: Tell, warn: Tell
-) -> None:
-    """Write one encrypted file for each managed organization.
+) -> list[str]:
+    """Write one encrypted file for each managed organization, and return those whose backup was also recorded.
 
     Raises BevelError on failure. If the failure is limited to an organization, a volume or a key, everything else is
     written first.
@@ -111,12 +111,24 @@ async def write_backups(
     for backup in backups:
         _write_backup(network, backup, options, tell, warn)
         failures += _report_missing_objects(network, backup)
+    recorded = await _record_backups(network, backups, options.kubeconfig, warn)
     others = [organization.name for organization in network.organizations if not organization.managed]
     if others:
         warn(f"This backup does not include {', '.join(others)}. To back up an organization you operate, add: --as ORG")
     tell(f"To restore a backup: bevel-tui restore {quoted(options.folder / 'FILE')} --key KEY-FILE")
     if failures:
         raise _combine_failures(*failures)
+    return recorded
+
+
+async def _record_backups(network: Network, backups: Sequence[Backup], kubeconfig: str | None, warn: Tell) -> list[str]:
+    from bevel_tui.operations.backup.record_backups import is_recordable, record_backups
+
+    complete = [backup for backup in backups if is_recordable(network, backup)]
+    if complete and not await record_backups(network, complete, kubeconfig):
+        warn("The backup was saved, but could not be recorded in the clusters, so the dashboard won't know about it.")
+        return []
+    return [backup.organization for backup in complete]
 
 
 async def _save_volumes(

@@ -9,7 +9,7 @@ from typing import Literal
 
 import click
 
-from bevel_tui.api.backup_files import BackupOptions, read_recipients, write_backups
+from bevel_tui.api.backup_files import BackupOptions, create_key, read_recipients, write_backups
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm, describe_contexts
 from bevel_tui.cli.common.signals import cancel_on_signals
@@ -23,8 +23,13 @@ from bevel_tui.cli.output.text_stream import print_text
     "recipients",
     metavar="PUBLIC-KEY",
     multiple=True,
-    required=True,
     help="Public key for encryption: an age key (age1...), an SSH key (ssh-ed25519 ...), or a file that lists keys. Repeatable.",
+)
+@click.option(
+    "--new-key",
+    metavar="FILE",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Create a private key in this file, and encrypt the backup for it. Never overwrites a file.",
 )
 @click.option(
     "--folder",
@@ -58,6 +63,7 @@ from bevel_tui.cli.output.text_stream import print_text
 def command(
     preset: str | None,
     recipients: tuple[str, ...],
+    new_key: Path | None,
     folder: Path,
     volumes: Literal["none", "snapshot", "copy"],
     releases: tuple[str, ...],
@@ -68,10 +74,10 @@ def command(
 ) -> None:
     """Save your organizations' keys, genesis and certificates in one file per organization, encrypted with your public key.
 
-    To create a key pair, run `age-keygen -o key.txt`. Keep the private key elsewhere: only `bevel-tui restore` needs
-    it. A node can recover its ledger from the other nodes, but a Fabric CA's users and a Corda node's database cannot
-    be recovered that way. To back up that data as well, add `--volumes copy`. Without that option, the command changes
-    nothing in the clusters.
+    To create a key pair, add `--new-key key.txt`, or run `age-keygen -o key.txt`. Keep the private key elsewhere: only
+    `bevel-tui restore` needs it. A node can recover its ledger from the other nodes, but a Fabric CA's users and a
+    Corda node's database cannot be recovered that way. To back up that data as well, add `--volumes copy`. Without that
+    option, the only change in the clusters is an annotation that records the backup.
 
     A backup never overwrites an earlier one. If an organization, a key or a requested volume is missing, the command saves everything else and exits
     with an error.
@@ -85,10 +91,12 @@ def command(
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
 
+    if not recipients and new_key is None:
+        raise click.UsageError("Missing option '--to'. If you have no key yet, use --new-key FILE.")
     if releases and volumes == "none":
         raise click.UsageError("--release requires --volumes.")
     network = options.load_deployed(preset)
-    keys = read_recipients(recipients)  # report an invalid key before contacting any cluster
+    keys = read_recipients(recipients) if recipients else []  # fail before contacting any cluster
     if volumes != "none":
         stopped_nodes = ", ".join(releases) or "all running nodes with volumes"
         place = f"network {network.name} in {describe_contexts(network)}"
@@ -96,6 +104,11 @@ def command(
         pauses = list_pauses(network, [node.id for node in own_nodes if not releases or node.release in releases])
         question = f"Save the volumes of {place}? This stops {stopped_nodes}, a few at a time."
         confirm(question, yes=yes, details=tuple(map(str, pauses)))
+    if new_key is not None:
+        key_file, public_key = create_key(new_key)
+        keys.append(public_key)
+        print_text(f"Created private key {key_file}. A restore needs it, so store it apart from the backup.", err=True)
+        print_text(f"For later backups, use: --to {public_key}", err=True)
     named_context = options.find_named_context()
     backup_options = BackupOptions(
         recipients=keys,

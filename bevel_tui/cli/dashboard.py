@@ -5,13 +5,13 @@ from __future__ import annotations
 import time
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.run_settings import read_appearance, read_run_settings
+from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.records.errors import BevelError, Code
 
@@ -107,25 +107,17 @@ def build_screen(
     dashboard was opened from the wizard.
     """
     from bevel_tui.api.inventory import read_deployed
+    from bevel_tui.cli.common.network_screens import create_setup
     from bevel_tui.cli.connect import write_files
     from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
     from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
     from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
-    from bevel_tui.ui.wizard.recent_presets import RecentPresets
-    from bevel_tui.ui.wizard.session import Hooks, Setup
     from bevel_tui.views.effects import list_effect_lines
 
-    def deploy(app: Any, network: Network, setup: Setup) -> None:
-        options = setup.make_confirmed_options()
-        saved = str(setup.saved) if setup.saved is not None else None
-        app.push_screen(DeployScreen(Deployment(network=network, options=options, preset=saved)))
-
     if setup is None:
-        file = Path(preset) if preset is not None and Path(preset).is_file() else None
-        setup = Setup(hooks=Hooks(deploy=deploy), kubeconfig=kubeconfig, saved=file, recent=RecentPresets())
-        setup.run_settings = {} if rehearsal else read_run_settings()
+        setup = create_setup(kubeconfig, preset, rehearsal=rehearsal)
     make_options = partial(setup.make_options, kubeconfig=kubeconfig)
 
     #: The effects of each network's last preview. The next run is limited to these effects.

@@ -137,6 +137,7 @@ async def _deploy_on_screen(
 
     Raises BevelError.
     """
+    from bevel_tui.cli.common.network_screens import manage_deployed
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
@@ -150,6 +151,7 @@ async def _deploy_on_screen(
         start_clusters=start_clusters,
         flags=shared.format_current_options(),
         rehearsal=options.sandbox,
+        manage=manage_deployed,
     )
     app = BevelApp(DeployScreen(deployment), **read_appearance())
     code = await app.run_async()
@@ -208,8 +210,9 @@ def _write_result(
 ) -> None:
     from bevel_tui.cli.output import short_summary
     from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.open_items import print_open_items
     from bevel_tui.clusters.local_networks import is_local
-    from bevel_tui.views.next_steps import after, lines
+    from bevel_tui.views.next_steps import after, lines, suggest_for_open_items
 
     steps = after(
         view.finished,
@@ -226,6 +229,10 @@ def _write_result(
         short_summary.write(results(colour=options.color), view, view.finished, first_steps)
     else:
         write_summary(view, options.color, lines((*suggest_path_export(), *steps)), is_short=options.output != "plain")
+    commands = suggest_for_open_items(
+        network, preset_file, flags=shared.format_current_options(), kubeconfig=kubeconfig
+    )
+    print_open_items(results(colour=options.color), view, {} if options.sandbox else commands)
 
 
 @asynccontextmanager

@@ -121,7 +121,9 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
     """Print the last run's result, its files and the next commands after the wizard has closed."""
     from bevel_tui.cli.output import short_summary
     from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.open_items import print_open_items
     from bevel_tui.cli.output.summary import closing
+    from bevel_tui.views.next_steps import suggest_for_open_items
 
     last = last_rehearsal = None
     is_repair = False
@@ -143,6 +145,13 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
         short_summary.write(results(), last.view, last.view.finished, steps[:1], saved=str(setup.saved or ""))
     else:
         closing(results(), last.view, preset=setup.saved, report=last.report, steps=steps)
+    # after the user has moved on to the dashboard, the items may have been settled there
+    if last.deployed is not None and last.deployment is not None and not (last.deployment.rehearsal or last.is_past):
+        network, run_options = last.deployed
+        preset = str(setup.saved) if setup.saved else None
+        print_open_items(
+            results(), last.view, suggest_for_open_items(network, preset, kubeconfig=run_options.kubeconfig)
+        )
     if last.deployment is not None and last.deployment.rehearsal:
         results().line(
             "The simulated clusters are gone. To use real ones, run bevel-tui and select them in the Clusters step."
@@ -164,8 +173,9 @@ def build_hooks(speed: float) -> Hooks:
         return await start(contexts, speed=speed)
 
     def deploy(app: Any, network: Network, setup: Setup) -> None:
+        from bevel_tui.cli.common.network_screens import manage_deployed
         from bevel_tui.ui.deployment.run_screen import DeployScreen
-        from bevel_tui.ui.deployment.session import Deployment
+        from bevel_tui.ui.deployment.session import Deployment, Session
 
         # Capture these now, because the wizard may have switched clusters by the time the user returns to this run.
         rehearsal = setup.simulated is not None
@@ -174,6 +184,10 @@ def build_hooks(speed: float) -> Hooks:
         def show_dashboard(app: Any) -> None:
             setup.use_sandbox(rehearsal)
             dashboard(app, setup, None)
+
+        async def manage(app: Any, session: Session, verb: str) -> None:
+            setup.use_sandbox(rehearsal)
+            await manage_deployed(app, session, verb, setup)
 
         async def practise(app: Any) -> None:
             from bevel_tui.sandbox.practice import break_something
@@ -203,6 +217,7 @@ def build_hooks(speed: float) -> Hooks:
             rehearsal=rehearsal,
             practise=practise if rehearsal else None,
             watch=show_dashboard,
+            manage=manage,
         )
         app.push_screen(DeployScreen(run))
 

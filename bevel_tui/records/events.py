@@ -13,6 +13,7 @@ from pydantic import BaseModel, ConfigDict, Field, TypeAdapter
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.open_items import OpenItem
 
 EVENT_VERSION = 1
 
@@ -381,6 +382,8 @@ class RunFinished(Event):
     code: str | None = None
     #: whether the network was fully deployed before this run
     was_deployed: bool = False
+    #: after a first deployment: what to settle before relying on the network
+    open_items: tuple[OpenItem, ...] = ()
 
 
 AnyEvent = Annotated[

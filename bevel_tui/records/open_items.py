@@ -10,7 +10,7 @@ OpenAction = Literal["back-up", "back-up-volumes", "restrict", "spread"]
 
 
 class OpenItem(BaseModel):
-    """Something to settle before relying on a network. `summary` is a short form of `text`, unless `state` is ``ok``."""
+    """Something to settle before relying on a network. A warning also has a short `summary` and an `action`."""
 
     model_config = ConfigDict(frozen=True, extra="forbid", defer_build=True)
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from textual.binding import Binding
 
-from bevel_tui.key_bindings import NO_KEY
+from bevel_tui.key_bindings import DEFAULTS
+from bevel_tui.ui.base import BaseScreen
 
 MANAGE = Binding("m", "menu", "Manage", id="dashboard.manage", tooltip="Show actions for the network")
 #: The menu key and label for each action, by the name of its `wizard.network_actions.NetworkActions` method
@@ -17,8 +18,18 @@ MENU = {
     "restore": ("U", "Restore an organization from a backup"),
     "destroy": ("D", "Destroy: stop or remove it"),
 }
+
+
+def bind_verb(verb: str, group: str = "network") -> Binding:
+    """Return the binding for an action in `MENU`, with its keymap name in `group`."""
+    name = f"{group}.{verb.replace('_', '-')}"
+    return Binding(DEFAULTS[name], f"manage('{verb}')", MENU[verb][1], show=False, id=name)
+
+
+def list_verb_keys(screen: BaseScreen) -> dict[str, str]:
+    """Return the keys that open items can offer on a screen, by action. The key of an unavailable action is empty."""
+    return {verb: screen.get_key_label(f"manage('{verb}')") for verb in ("back_up", "edit")}
+
+
 #: The same actions as bindings, for the command palette and keymaps
-VERBS = tuple(
-    Binding(NO_KEY, f"manage('{verb}')", words, show=False, id=f"network.{verb.replace('_', '-')}")
-    for verb, (_, words) in MENU.items()
-)
+VERBS = tuple(map(bind_verb, MENU))

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import Code, ExitCode
 from bevel_tui.records.events import RunFinished
+from bevel_tui.records.open_items import OpenAction
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.views.checks import is_closable
 from bevel_tui.views.run_parts import refused
@@ -63,6 +64,25 @@ def after(
     if local is not None and network is not None:
         steps = _add_local_steps(steps, network, local.name, options, has_succeeded=finished.exit_code == ExitCode.OK)
     return (*_list_urgent_steps(checks, options), *steps)
+
+
+def suggest_for_open_items(
+    network: Network, preset: str | None, *, flags: str = "", kubeconfig: str | None = None
+) -> dict[OpenAction, NextStep]:
+    """Return the command for each action of an open item. See `after` for the arguments."""
+    from bevel_tui.clusters.local_networks import is_local
+
+    running = _write_options(preset, flags, kubeconfig, network, is_local=is_local(network)).running
+    if not running:
+        return {}
+    back_up = f"bevel-tui backup{running} --new-key backup-key.txt"
+    dashboard = f"bevel-tui dashboard{running}"
+    return {
+        "back-up": NextStep("Back up", back_up),
+        "back-up-volumes": NextStep("Save its data", f"{back_up} --volumes copy"),
+        "restrict": NextStep("To restrict access, press E in", dashboard),
+        "spread": NextStep("To add nodes elsewhere, press E in", dashboard),
+    }
 
 
 class _Options(NamedTuple):

@@ -8,6 +8,8 @@ from typing import Any
 
 from textual.pilot import Pilot
 
+from bevel_tui import api
+from bevel_tui.network.open_items import list_open_items
 from bevel_tui.records import events as ev
 from bevel_tui.records.checks import HOST_FACT, CheckResult
 from bevel_tui.ui.app import BevelApp
@@ -114,6 +116,11 @@ def building() -> list[ev.AnyEvent]:
     ]
 
 
+def deployed() -> list[ev.AnyEvent]:
+    *events, end = recording("besu-haproxy")
+    return [*events, end.model_copy(update={"open_items": list_open_items(api.load("besu-haproxy"), ())})]
+
+
 #: what happened until now, by the name of its snapshot
 STATES: dict[str, Callable[[], list[ev.AnyEvent]]] = {
     "connecting": lambda: [ev.Notice(time=T0, text="Using placeholder charts.")],
@@ -129,7 +136,7 @@ STATES: dict[str, Callable[[], list[ev.AnyEvent]]] = {
     "failed": lambda: story("failed"),
     "rollback": rolling_back,
     "cancelled": cancelled,
-    "done": lambda: list(recording("besu-haproxy")),
+    "done": deployed,
 }
 
 

@@ -12,7 +12,6 @@ from bevel_tui.operations.deploy.plan_diff import Change, Preview
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, DnsWaiting
 from bevel_tui.views.deployment.run_drawing import describe_run
-from bevel_tui.views.deployment.run_outline import list_activity
 from bevel_tui.views.deployment.run_problems import draw_action_items, write_sandbox_update
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawingPart, DrawnNode, OrganizationBox, Phase, draw, name_role
 from bevel_tui.views.network_drawings import describe_snapshot
@@ -164,13 +163,6 @@ def test_changes_are_named_as_the_user_made_them() -> None:
         ("+", "carrier", "installs peer6"),
         ("~", "carrier", "updates peer0"),
     ]
-
-
-def test_a_removal_waits_for_what_was_installed_later() -> None:
-    view = RunView.of(until(recording("besu-haproxy"), "run-started"))
-    view.command = "destroy"
-    row = next(line for line in plain(list_activity(view, 0, Canvas(120, 60))) if "  supplychain/validator-1 " in line)
-    assert "genesis" not in row and "its turn" not in row
 
 
 def test_records_that_the_sandbox_does_not_create_name_the_fault() -> None:

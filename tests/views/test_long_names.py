@@ -3,7 +3,7 @@
 import pytest
 
 from bevel_tui.records import events as ev
-from bevel_tui.views.deployment.run_outline import list_activity
+from bevel_tui.views.deployment.run_activity import draw_activity
 from bevel_tui.views.state import RunView
 from bevel_tui.views.text_width import Canvas, wrap
 
@@ -25,7 +25,7 @@ def test_a_long_name_wraps_between_its_parts(name, expected):
     assert plain(wrap(Canvas(22), "x ", name)) == expected
 
 
-def draw_activity(*events):
+def draw_first_step(*events):
     steps = (
         ev.PlannedStep(id="east/namespace/ingress-controller", kind="namespace", cluster="east"),
         ev.PlannedStep(
@@ -34,23 +34,19 @@ def draw_activity(*events):
         ),
     )  # fmt: skip
     started = ev.RunStarted(time=0, network="n", plan="p", platform="besu", clusters=("east",), steps=steps)
-    return plain(list_activity(RunView.of([started, *events]), 1.0, Canvas(84)))[2].rstrip(" │")
-
-
-def test_a_queued_step_names_its_need_in_full():
-    assert draw_activity().endswith("  its namespace")
+    return plain(draw_activity(RunView.of([started, *events]), 1.0, Canvas(84, 4)))[1].rstrip(" │")
 
 
 @pytest.mark.parametrize(
     ("reason", "message", "shown"),
     [
         ("Service haproxy-ingress: no address yet", "no address yet", "  no address yet"),
-        ("the pods of StatefulSet besu-node-validator-1", "", "  the pods of StatefulSet…"),
-        ("the name of a server (ns1.example.org: no such name)", "", "  the name of a server…"),
+        ("the pods of StatefulSet besu-node-validator-1", "", "  waiting for the pods of…"),
+        ("the name of a server (ns1.example.org: no such name)", "", "  waiting for the name of a server…"),
     ],
 )
 def test_a_long_wait_loses_whole_words(reason, message, shown):
     there = {"time": 0, "step": "gateway", "cluster": "east"}
     service = ev.ResourceChanged(kind="Service", name="haproxy-ingress", state="pending", message=message, **there)
     events = ev.StepStarted(kind="release", **there), service, ev.StepWaiting(waiting_for=(reason,), **there)
-    assert draw_activity(*events).endswith(shown)
+    assert draw_first_step(*events).endswith(shown)

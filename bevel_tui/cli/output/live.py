@@ -15,8 +15,8 @@ from rich.text import Text
 from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.transient_lines import TransientLines
 from bevel_tui.records.events import REMOVAL_LISTED, AnyEvent, Notice, RunFinished
+from bevel_tui.views.deployment.run_activity import draw_activity
 from bevel_tui.views.deployment.run_drawing import describe_run
-from bevel_tui.views.deployment.run_outline import list_activity
 from bevel_tui.views.deployment.run_problems import draw_action_items
 from bevel_tui.views.deployment.run_progress import draw_progress
 from bevel_tui.views.drawing import draw
@@ -46,7 +46,7 @@ def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     if room >= 2:
         lines += draw(describe_run(view), within(room)).lines
     lines += needs
-    lines += list_activity(view, now, within(min(_MAX_STEP_LINES, canvas.height - len(lines))))
+    lines += draw_activity(view, now, within(min(_MAX_STEP_LINES, canvas.height - len(lines))))
     return [within(1).fit(*line) for line in lines[: canvas.height]]
 
 

@@ -28,6 +28,8 @@ from bevel_tui.views.state_labels import glyph, plural
 
 #: Rows available for the lists, leaving space for the result and the next shell prompt.
 _ROWS = 18
+#: Rows to leave for each open item, which the caller prints below the summary.
+_OPEN_ITEM_ROWS = 2
 _WIDTH = 80
 _LABEL = 10
 #: Addresses are only omitted if the network has more organizations than this.
@@ -86,7 +88,7 @@ def write(
         _Section("Preset", [saved] if saved else []),
         _Section("Next", [step.command for step in steps]),
     ]
-    _shorten(sections, addresses, changes, warnings)
+    _shorten(sections, _ROWS - _OPEN_ITEM_ROWS * len(finished.open_items), addresses, changes, warnings)
     printer.line(*describe_verdict(printer, view, finished))
     _print_sections(printer, sections)
 
@@ -112,9 +114,9 @@ def _print_sections(printer: TextStream, sections: Sequence[_Section]) -> None:
             printer.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), line, hang=_LABEL + 3)
 
 
-def _shorten(sections: Sequence[_Section], *dispensable: _Section) -> None:
+def _shorten(sections: Sequence[_Section], rows: int, *dispensable: _Section) -> None:
     for section in dispensable:
-        while len(section.entries) > section.kept and sum(each.count_rows() for each in sections) > _ROWS:
+        while len(section.entries) > section.kept and sum(each.count_rows() for each in sections) > rows:
             section.entries.pop()
             section.cut += 1
 

@@ -11,6 +11,7 @@ import asyncio
 import bevel_tui
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.plan.observed.cluster_identities import MOVED_TO
 from bevel_tui.plan.observed.stored_records import (
@@ -52,6 +53,15 @@ def document(network: str, text: str, plan: str, cluster: str, *, owed: str | No
 
 async def write(client: ClusterClient, wanted: MutableObject, *, replaces_labels: bool = False) -> bool:
     """Create or update an inventory or other record, and return whether it changed. May raise ApiError."""
+    try:
+        return await _write_once(client, wanted, replaces_labels=replaces_labels)
+    except ApiError as error:
+        if error.reason != "Conflict":  # a backup annotates the inventory without holding the Lease
+            raise
+    return await _write_once(client, wanted, replaces_labels=replaces_labels)
+
+
+async def _write_once(client: ClusterClient, wanted: MutableObject, *, replaces_labels: bool) -> bool:
     record = await client.get(ObjectRef("v1", "ConfigMap", wanted["metadata"]["name"], HOME))
     if record is None:
         await ensure_home(client)

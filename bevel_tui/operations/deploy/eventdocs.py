@@ -16,6 +16,7 @@ from pydantic.fields import FieldInfo
 from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.open_items import OpenItem
 
 _HEAD = """\
 # Events
@@ -45,7 +46,15 @@ def document() -> str:
         own_fields = {name: field for name, field in kind.model_fields.items() if name not in common and name != "type"}
         parts.append(f"## {kind.model_fields['type'].default}\n\n{_docstring_of(kind)}\n\n{_fields_table(own_fields)}")
     parts.append("# Parts of events\n")
-    for part in (events.PlannedStep, events.DnsRecord, events.DnsChange, events.EndpointSummary, CheckResult, Finding):
+    for part in (
+        events.PlannedStep,
+        events.DnsRecord,
+        events.DnsChange,
+        events.EndpointSummary,
+        OpenItem,
+        CheckResult,
+        Finding,
+    ):
         parts.append(f"## {part.__name__}\n\n{_docstring_of(part)}\n\n{_fields_table(part.model_fields)}")
     parts.append("## PathTrace\n\nThe [reachability reference](reachability.md#traces) lists the fields of a trace.")
     return "\n".join(parts).rstrip() + "\n"

@@ -13,7 +13,7 @@ from sys import intern
 from typing import NamedTuple
 
 from bevel_tui.plan.observed.installed_values import FLUX_NAME
-from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
+from bevel_tui.plan.observed.stored_records import BACKED_UP, FAILED_CHECKS, OWED
 from bevel_tui.records.argocd import TRACKING
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.labels import HOME
@@ -159,6 +159,8 @@ def _is_kept_annotation(obj: KubeObject, key: str) -> bool:
     """
     if key == HELM_RELEASE:
         return FLUX_NAME in obj.labels
+    if key.startswith(BACKED_UP):
+        return True
     is_routing = key.startswith(("external-dns.", "kubernetes.io/ingress.class")) or "health-probe" in key
     return key in _ANNOTATIONS or (is_routing and obj.kind in {"Service", "Ingress", "Host", "Mapping"})
 

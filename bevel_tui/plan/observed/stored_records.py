@@ -21,7 +21,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, NETWORK, PART_OF, RESTORED, object_name
 from bevel_tui.records.network_record import founding_name
-from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.objects import KubeObject, Object, parse_time
 from bevel_tui.records.steps import ObjectRef
 
 #: the exceptions raised by reading a record that was edited or written by a newer version
@@ -35,6 +35,8 @@ NETWORK_KEY = "network.yaml"
 OWED = "bevel-tui.dev/owed"
 #: annotation on an inventory whose deployment made all its changes, but failed its checks. It has the values of `OWED`
 FAILED_CHECKS = "bevel-tui.dev/failed-checks"
+#: followed by an organization's name: an annotation on an inventory with the time of its last complete backup (RFC 3339)
+BACKED_UP = "bevel-tui.dev/backed-up."
 
 
 #: values of `OWED`: only those checks are pending, or also the transaction that ends a network's first deployment
@@ -52,6 +54,15 @@ def inventory_ref(network: str) -> ObjectRef:
 def read_backup_time(record: Object | None) -> str:
     """Return the time of the backup that a record was restored from, or "" if a deployment wrote the record."""
     return KubeObject(record).annotations.get(RESTORED) or ""
+
+
+def read_backup_records(inventory: Object | None) -> dict[str, float]:
+    """Return when each organization was last backed up, in seconds since the epoch. Invalid times are ignored."""
+    times = {}
+    for key, text in KubeObject(inventory).annotations.items():
+        if key.startswith(BACKED_UP) and (taken := parse_time(text)) is not None:
+            times[key.removeprefix(BACKED_UP)] = taken
+    return times
 
 
 #: inventory key that holds the previous network while releases that were dropped from it are being removed
@@ -89,6 +100,8 @@ class StoredHistory:
     former_name: str = ""
     #: the inventory's `FAILED_CHECKS` annotation. Unlike `pending_checks`, it does not mean that anything is missing
     failed_checks: str | None = None
+    #: the result of `read_backup_records`
+    backups: Mapping[str, float] = field(default_factory=dict, compare=False)
 
     @property
     def is_cleaned_up(self) -> bool:
@@ -261,7 +274,15 @@ def make_history(applied: Object | None, founding: Object | None) -> StoredHisto
     pending_checks = applied.annotations.get(OWED)
     failed_checks = applied.annotations.get(FAILED_CHECKS)
     return StoredHistory(
-        applied.data, founding.data, *backups, pending_checks, successor, written, former_name, failed_checks
+        applied.data,
+        founding.data,
+        *backups,
+        pending_checks,
+        successor,
+        written,
+        former_name,
+        failed_checks,
+        read_backup_records(applied),
     )
 
 

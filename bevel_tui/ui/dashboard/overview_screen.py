@@ -37,7 +37,7 @@ from bevel_tui.ui.dashboard.snapshot_source import Retry, SnapshotSource
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.help import Hint
-from bevel_tui.ui.network_keys import MANAGE, VERBS
+from bevel_tui.ui.network_keys import MANAGE, VERBS, list_verb_keys
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
@@ -49,6 +49,7 @@ from bevel_tui.views.dashboard.state_lines import draw_notes, draw_states
 from bevel_tui.views.host_rows import HostRow
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.open_items import draw_open_line
 from bevel_tui.views.overview import ClusterRow, OrganizationRow
 from bevel_tui.views.text_width import Canvas
 
@@ -164,6 +165,9 @@ class DashboardScreen(NetworkScreen):
         if self.source.repair_outcome is not None:
             lines.append(draw_outcome(self.source.repair_outcome, canvas))
         lines += draw_notes(snapshot, self.source.diagnosis, canvas) if self.source.has_nodes else []
+        name = self.get_selected_network_name()
+        label = name if len(self.source.states) > 1 else ""
+        lines += draw_open_line(self.source.list_open_items(name), list_verb_keys(self), canvas, label)
         box.styles.height = min(len(lines), self.app.size.height // 3)
         box.show(lines)
 

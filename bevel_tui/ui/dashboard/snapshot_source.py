@@ -18,15 +18,18 @@ from textual.app import App
 
 from bevel_tui import api
 from bevel_tui.api.repairs import list_repairs
+from bevel_tui.clusters.local_networks import is_local
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.relations.argocd_releases import advise_on_argocd
 from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.model import Network
+from bevel_tui.network.open_items import list_open_items
 from bevel_tui.records.actions import Action, ActionDone, Subject
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis
+from bevel_tui.records.open_items import OpenItem
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
@@ -36,6 +39,7 @@ from bevel_tui.views import objects
 from bevel_tui.views.dashboard.changes import ChangeEntry, list_changes
 from bevel_tui.views.dashboard.link_tests import LinkTests
 from bevel_tui.views.dashboard.pod_usage import UsageHistory
+from bevel_tui.views.dashboard.recorded_backups import list_backed_up
 from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, RepairOutcome, evaluate_repair, find_targets
 from bevel_tui.views.local_findings import adapt_findings, use_own_preset
 from bevel_tui.views.network_state import NetworkState, evaluate_networks, list_unfinished
@@ -269,6 +273,17 @@ class SnapshotSource:
         """Return the network with this name, as read from its clusters or from a preset."""
         networks = self.watch.networks() if self.watch is not None else ()
         return next((network for network in networks if network.name == name), None)
+
+    def list_open_items(self, name: str) -> tuple[OpenItem, ...]:
+        """Return what is still open for a healthy network. During an incident, it would only distract."""
+        network = self.network(name)
+        state = self.states.get(name)
+        if self.snapshot is None or network is None or state is None or state.name != "running":
+            return ()
+        for facts in self.snapshot.networks:
+            if facts.name == name:
+                return list_open_items(network, list_backed_up(self.snapshot, facts), is_local=is_local(network))
+        return ()
 
     async def read_unready_domains(self, cluster: str) -> list[DomainState]:
         """Return a cluster's domains whose DNS records are missing or wrong.

@@ -26,6 +26,7 @@ from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.deployment.session import Deployment, Session, get_host
 from bevel_tui.ui.help import with_help
+from bevel_tui.ui.network_keys import bind_verb, list_verb_keys
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import DialogButton, ask_minutes, notify_errors, show_choice_dialog
@@ -33,12 +34,13 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views.deployment import run_panels, run_problems
+from bevel_tui.views.deployment.run_activity import draw_activity
 from bevel_tui.views.deployment.run_drawing import describe_run
-from bevel_tui.views.deployment.run_outline import list_activity
 from bevel_tui.views.deployment.run_problems import is_sandbox_creating_records, list_open_domains, write_sandbox_update
 from bevel_tui.views.deployment.run_progress import draw_past_result, draw_progress
 from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.endpoint_commands import call
+from bevel_tui.views.open_items import draw_open_items
 from bevel_tui.views.problems import format_problem
 from bevel_tui.views.run_parts import BAD, StepView
 from bevel_tui.views.state_labels import Line, clean
@@ -48,7 +50,7 @@ from bevel_tui.views.text_width import Canvas
 REDRAW_EVERY = 0.1
 _TABS = ("step", "events", "logs")
 #: Actions whose availability depends on the state of the run
-_RUN_ACTIONS = ("pause", "extend", "cancel", "retry", "reach", "copy", "practise", "watch", "send")
+_RUN_ACTIONS = ("pause", "extend", "cancel", "retry", "reach", "copy", "practise", "watch", "send", "manage")
 _NEEDS_HELP = (
     "Shows what the run needs from you, or its result. "
     "You can copy DNS records in your provider's format. The run continues once they exist."
@@ -104,6 +106,8 @@ class DeployScreen(BaseScreen):
         Binding("p", "pause", "Pause", id="run.pause", tooltip="Pause or resume the run"),
         Binding("x", "extend", "More time", id="run.extend", tooltip="Extend the time limit for the step or the run"),
         Binding("escape", "back", "Back", id="back", tooltip="Go back without stopping the run"),
+        bind_verb("back_up", "run"),
+        bind_verb("edit", "run"),
         Binding("u", "tab('needs')", "Problems", show=False, id="panel.needs"),
         Binding("1,d", "tab('step')", "State", show=False, id="panel.step"),
         Binding("2,e", "tab('events')", "Events", show=False, id="panel.events"),
@@ -150,7 +154,7 @@ class DeployScreen(BaseScreen):
             yield RunTree()
             with Vertical(id="side"):
                 yield with_help(Lines(id="needs"), f"\n\n{_NEEDS_HELP}")
-                yield with_help(Lines(id="activity"), "\n\nShows the running steps, followed by the upcoming ones.")
+                yield with_help(Lines(id="activity"), "\n\nShows each running step with its latest event or log line.")
                 yield with_help(TabbedLines(id="detail", classes="panel"), _DETAIL_HELP)
 
     def on_mount(self) -> None:
@@ -248,12 +252,21 @@ class DeployScreen(BaseScreen):
             width, 0 if self._shows_steps else self.app.size.height - 12
         )  # a height of 0 omits the evidence
         problems = run_problems.draw_action_items(view, canvas, get_host(self.app).clock())
-        result = run_panels.draw_result(view, canvas, example=self._build_example_call())
+        result = run_panels.draw_result(
+            view, canvas, example=self._build_example_call(), open_items=self._draw_open_items(canvas)
+        )
         is_deployed = view.finished is not None and view.finished.outcome == "ok"
         lines = [*result, *problems] if is_deployed else [*problems, *result]
         self._lay_out_action_items(len(lines), is_idle=view.finished is not None or bool(view.held))
         needs.show(lines)
         return len(lines)
+
+    def _draw_open_items(self, canvas: Canvas) -> list[Line]:
+        """Draw what is still open, unless the user may have settled it in the dashboard or in a later run."""
+        finished = self.session.view.finished
+        if finished is None or self.session.is_past:
+            return []
+        return draw_open_items(finished.open_items, list_verb_keys(self), canvas)
 
     def _lay_out_action_items(self, line_count: int, *, is_idle: bool) -> None:
         self.set_class(line_count > 0, "-needed")
@@ -285,11 +298,12 @@ class DeployScreen(BaseScreen):
         max_lines = max(min(len(view.clusters) + 1, 5), min(free, height // 2))
         self.query_one(NetworkMap).show_drawing(describe_run(view), max_lines)
         self.header.crumbs = ()
-        self.session.control.watched = None
+        step = self._get_selected_step()  # the most urgent one, unless the user has chosen another
+        self.session.control.watched = step.id if step is not None else None
         activity = self.query_one("#activity", Lines)
         if activity.region.area:
             canvas = Canvas(activity.room, activity.content_region.height)
-            activity.show(list_activity(view, get_host(self.app).clock(), canvas))
+            activity.show(draw_activity(view, get_host(self.app).clock(), canvas))
 
     def action_steps(self) -> None:
         self._show_steps(not self._shows_steps)
@@ -385,7 +399,7 @@ class DeployScreen(BaseScreen):
             return session.deployed is not None and has_contracts(session.deployed[0])
         if action == "watch" and self._find_dashboard() is not None:
             return True
-        is_offered = action in ("practise", "watch") and bool(getattr(session.deployment, action, None))
+        is_offered = action in ("practise", "watch", "manage") and bool(getattr(session.deployment, action, None))
         return is_offered and session.has_succeeded
 
     def action_pause(self) -> None:
@@ -470,6 +484,14 @@ class DeployScreen(BaseScreen):
             with notify_errors(self.app):
                 await deployment.practise(self.app)
                 self.session.is_past = True
+
+    @work(group="manage", exclusive=True)
+    async def action_manage(self, verb: str) -> None:
+        """Back up or edit the deployed network."""
+        deployment = self.session.deployment
+        if deployment is not None and deployment.manage is not None:
+            with notify_errors(self.app):
+                await deployment.manage(self.app, self.session, verb)
 
     def _find_dashboard(self) -> Screen[None] | None:
         screens = reversed(self.app.screen_stack)

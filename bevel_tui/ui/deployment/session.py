@@ -13,7 +13,7 @@ from __future__ import annotations
 import asyncio
 import dataclasses
 import itertools
-from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Collection
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, aclosing, suppress
 from functools import partial
 from pathlib import Path
@@ -76,6 +76,8 @@ class Deployment:
     is_stored: bool = False
     practise: Callable[[App[int]], Awaitable[None]] | None = None
     watch: Callable[[App[int]], None] | None = None
+    #: Starts the `NetworkActions` action with the given name on the network that a session has deployed
+    manage: Callable[[App[int], Session, str], Awaitable[None]] | None = None
 
     def session(self, clock: Callable[[], float]) -> Session:
         """Start the run and return its session."""
@@ -189,6 +191,16 @@ class Session:
     def deployed(self) -> tuple[Network, RunOptions] | None:
         """The network and options of a successful deployment, or None if this run is not one."""
         return self._used[-1] if self.view.command == "deploy" and self.has_succeeded and self._used else None
+
+    def note_backup(self, organizations: Collection[str]) -> None:
+        """Update the run's open items after a backup of these organizations has been recorded."""
+        from bevel_tui.network.open_items import evaluate_backup
+
+        finished = self.view.finished
+        if finished is not None and self.deployed is not None and organizations:
+            backup = evaluate_backup(self.deployed[0], organizations)
+            items = tuple(backup if item.topic == backup.topic else item for item in finished.open_items)
+            self.view.apply(finished.model_copy(update={"open_items": items}))
 
     def stop_now(self) -> None:
         """Stop the run without waiting for the running steps, like a second Ctrl+C."""

@@ -63,7 +63,17 @@ _DAY = 86400
 class NetworkActions:
     """The actions available for a network, based on the preset stored in its clusters."""
 
-    def __init__(self, app: App[int], setup: Setup, network: Network, *, simulated: bool = False) -> None:
+    def __init__(
+        self,
+        app: App[int],
+        setup: Setup,
+        network: Network,
+        *,
+        simulated: bool = False,
+        on_backup: Callable[[list[str]], None] | None = None,
+    ) -> None:
+        """`on_backup` receives the organizations whose backup has been recorded."""
+        self._on_backup = on_backup
         self._app = app
         self._setup = setup
         self._network = setup.adapt_network(network)
@@ -232,7 +242,7 @@ class NetworkActions:
             self._app,
             "Include the volumes?",
             f"A node can resync the ledger from other nodes, but some data, such as a CA's users, exists only on the volumes in {self._describe_clusters()}.",
-            DialogButton("w", "Without volumes; the clusters are not changed", partial(start, "none")),
+            DialogButton("w", "Without volumes; the nodes keep running", partial(start, "none")),
             DialogButton("c", "Copy the volumes; each node stops for the copy", partial(start, "copy"), danger=True),
             DialogButton("s", "Take VolumeSnapshots; each node stops briefly", partial(start, "snapshot"), danger=True),
         )
@@ -244,7 +254,11 @@ class NetworkActions:
             )
             if key_file is not None:
                 task.tell(f"Created private key {key_file}")
-            await backup_files.write_backups(self._network, options, task.cancel, tell=task.tell, warn=task.warn)
+            recorded = await backup_files.write_backups(
+                self._network, options, task.cancel, tell=task.tell, warn=task.warn
+            )
+            if self._on_backup is not None:
+                self._on_backup(recorded)
             key_note = f" Only {key_file} can decrypt it, so store that file separately." if key_file else ""
             return f"The backup is in {folder}.{key_note}"
 

@@ -10,13 +10,13 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
 from bevel_tui.views.deployment.run_progress import count_steps
-from bevel_tui.views.deployment.run_topics import assign_topics, name_step, qualify_step_name
+from bevel_tui.views.deployment.run_topics import name_step
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, ResourceView, StepView
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, Span, style, word
 from bevel_tui.views.text_filter import is_match
-from bevel_tui.views.text_width import Canvas, draw_frame
+from bevel_tui.views.text_width import Canvas
 from bevel_tui.views.time_formats import clock
 
 #: states from most to least urgent; a parent takes the most urgent state of its children
@@ -125,100 +125,9 @@ def draw(row: OutlineRow, now: float, canvas: Canvas) -> Line:
     return canvas.fit(*lead, canvas.sign(_combine_states(steps)), (name, "bold"), "  ", *count_steps(steps))
 
 
-def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
-    """Draw a frame that lists the running and failed steps, followed by the upcoming ones.
-
-    Return no lines if none fit.
-    """
-    all_steps = _list_now_and_next(view)
-    steps = all_steps[: max(0, canvas.height - 3)]
-    if not steps:
-        return []
-    inner = Canvas(canvas.width - 4, unicode=canvas.unicode)
-    names = [qualify_step_name(step) if step.organization else name_step(step) for step in steps]
-    cluster_width = min(16, max(7, *(len(step.cluster) for step in steps)))
-    name_width = max(12, min(canvas.width * 3 // 8, max(map(len, names))))
-    lines = [inner.fit((f"  {'Cluster':<{cluster_width}}  {'Step':<{name_width}}  {'Time':>5}  Waiting for", "dim"))]
-    for step, name in zip(steps, names, strict=True):
-        state, detail = _describe_activity(view, step)
-        detail = _shorten(detail, step, inner.width - cluster_width - name_width - 13, canvas)
-        place = f"{inner.column(step.cluster, cluster_width)}  {inner.column(name, name_width)}"
-        time, kind = ("", "dim") if state == "planned" else (clock(step.elapsed(now)), "")
-        detail_span = (detail, "" if state == "running" else style(state))
-        lines.append(inner.fit(canvas.sign(state), (place, kind), (f"  {time:>5}  ", "dim"), detail_span))
-    hidden = len(all_steps) - len(steps)
-    return draw_frame(lines, canvas, [("Now and next", "bold")], note=f"{hidden} more" if hidden else "")
-
-
-def _list_now_and_next(view: RunView) -> list[StepView]:
-    topics = assign_topics(view)
-    current = view.list_steps("running", *BAD)
-    current.sort(key=lambda step: (step.state not in BAD, step.kind == "check", step.cluster))
-    coming = view.list_steps("planned", "skipped")
-    return current + [step for step in coming if step.kind != "namespace" and topics[step.id].is_counted]
-
-
-def _name_problem(step: StepView) -> str:
+def name_problem(step: StepView) -> str:
     """Return the title of a step's worst finding. Its cause and fix are shown in a panel of their own."""
     return name_cause(min(step.findings, key=lambda finding: finding.severity != "error"))
-
-
-def _describe_activity(view: RunView, step: StepView) -> tuple[str, str]:
-    """Return a step's state and a description of what it is waiting for."""
-    if step.has_findings:
-        return "warning", _name_problem(step)
-    if step.state == "running":
-        return "running", _describe_wait(view, step)
-    if step.state in BAD:
-        return step.state, word(step.state)
-    earlier = view.list_needs(step)
-    if view.command == "destroy":  # a removal runs in reverse order
-        earlier = [other for other in view.steps.values() if step.id in other.needs]
-    return "planned", next((_name_dependency(need, step) for need in earlier if need.state not in DONE), "its turn")
-
-
-def _describe_wait(view: RunView, step: StepView) -> str:
-    if step.kind == "check":
-        return _describe_check(view, step)
-    for event in view.list_awaited_domains() if step.kind == "dns" else ():
-        if event.step == step.id:
-            return f"the records for {event.domain}"
-    first, *others = step.waiting_for or ("",)
-    return first + (f" and {len(others)} more" if others else "")
-
-
-def _describe_check(view: RunView, step: StepView) -> str:
-    needs = view.list_needs(step)
-    if not all(need.ended for need in needs):
-        return "the nodes to start"
-    for attempt in view.list_retries():
-        if step.cluster in (attempt.result.cluster, attempt.result.vantage):
-            return "another attempt" if attempt.result.category != "ledger" else "the nodes to agree"
-    is_current = all((need.finished or 0.0) < (step.waiting_since or 0.0) for need in needs)
-    return step.waiting_for[0] if step.waiting_for and is_current else "the results"
-
-
-def _name_dependency(need: StepView, step: StepView) -> str:
-    """Return the name of the step `need`, omitting the cluster or organization if it is the same as that of `step`."""
-    if need.kind == "namespace":
-        return "its namespace"
-    is_same_place = (need.cluster, need.organization) == (step.cluster, step.organization)
-    return name_step(need) if is_same_place and need.kind != "cluster" else qualify_step_name(need)
-
-
-def _shorten(text: str, step: StepView, width: int, canvas: Canvas) -> str:
-    """Shorten the text that says what a step is waiting for, so that it fits in `width`.
-
-    If the text is too long, the status message of an unready object is used instead, rather than truncating the
-    object's name.
-    """
-    if len(text) > width and step.state == "running":
-        reasons = (each.message for each in step.resources.values() if each.state in ("pending", "progressing"))
-        text = next(filter(None, reasons), text)
-    if len(text) <= width:
-        return text
-    whole_words = text[:width].rpartition(" ")[0]
-    return whole_words + canvas.ellipsis if whole_words else text
 
 
 def _combine_states(steps: list[StepView]) -> str:
@@ -245,7 +154,7 @@ def _draw_step_detail(step: StepView) -> Span:
     if step.ended:
         return (step.reason or "", "dim")
     if step.findings:
-        return (_name_problem(step), style("warning"))
+        return (name_problem(step), style("warning"))
     return (f"waiting for {step.waiting_for[0]}" if step.waiting_for and step.kind != "check" else "", "")
 
 

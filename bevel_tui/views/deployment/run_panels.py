@@ -5,7 +5,7 @@ Text is wrapped rather than truncated, because remedies must be shown in full.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import tzinfo
 
@@ -26,10 +26,10 @@ from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap, wrap_f
 from bevel_tui.views.time_formats import clock, duration, time_of_day
 
 
-def draw_result(view: RunView, canvas: Canvas, *, example: str = "") -> list[Line]:
+def draw_result(view: RunView, canvas: Canvas, *, example: str = "", open_items: Sequence[Line] = ()) -> list[Line]:
     """Draw the result of a finished run, showing what was verified and how to connect.
 
-    `example` is a command to paste.
+    `example` is a command to paste, and `open_items` is the frame that lists what is still open.
     """
     finished = view.finished
     if finished is None:
@@ -40,6 +40,7 @@ def draw_result(view: RunView, canvas: Canvas, *, example: str = "") -> list[Lin
     if verified:
         note = "simulated: no containers were started" if view.simulated else ""
         lines += draw_frame(verified, canvas, [("Checks" if finished.exit_code else "Verified", "bold")], note=note)
+    lines += open_items
     addresses = _list_addresses(view, inner) if finished.exit_code == 0 else []
     if addresses:
         lines += draw_frame(addresses + _draw_example(example, inner), canvas, [("Connect", "bold")])

@@ -102,8 +102,13 @@ def describe_work(view: RunView) -> str:
     if running == {CHECKS} or view.command == "check":
         return "Checking whether the network is reachable"
     titles = [title for title in order_titles(view, topics) if title in running and title != CHECKS]
-    subjects = join_names([_IN_A_SENTENCE.get(title, title.lower()) for title in titles[:3]]) or "the network"
+    subjects = join_names([name_topic(title) for title in titles[:3]]) or "the network"
     return f"{'Removing' if view.command == 'destroy' else 'Deploying'} {subjects}"
+
+
+def name_topic(title: str) -> str:
+    """Return a topic's title as it appears in a sentence."""
+    return _IN_A_SENTENCE.get(title, title.lower())
 
 
 def name_step(step: StepView) -> str:

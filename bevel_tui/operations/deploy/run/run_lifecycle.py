@@ -24,6 +24,7 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl, TimeBu
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.operations.deploy.run.event_log import Emitter
+from bevel_tui.operations.deploy.run.first_deployment import list_items_after
 from bevel_tui.operations.deploy.run.outcome_exit_code import (
     duration_of,
     evaluate_run,
@@ -336,6 +337,7 @@ class Run:
                 remedy=ending.remedy,
                 code=ending.code,
                 was_deployed=self.proposal.was_deployed,
+                open_items=list_items_after(self.proposal) if ending.outcome == "ok" else (),
             )
         )
 

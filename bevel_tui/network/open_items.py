@@ -1,0 +1,95 @@
+"""Decide what is still open before anyone relies on a network. All functions are pure.
+
+The end of a first deployment and the dashboard show the same items. They never affect the state or the exit code.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from ipaddress import ip_network
+
+from bevel_tui.network.fatal_losses import describe_cluster_losses, find_critical_clusters
+from bevel_tui.network.model import Network
+from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.open_items import OpenAction, OpenItem
+from bevel_tui.records.text.enumerations import join_names
+
+#: a majority can only survive the loss of any one cluster if there are at least this many
+_MIN_CLUSTERS = 3
+
+
+def list_open_items(network: Network, backed_up: Collection[str], *, is_local: bool = False) -> tuple[OpenItem, ...]:
+    """Return the items of a resolved network. `backed_up` are the organizations whose current keys have a backup.
+
+    Clusters on this machine (`is_local`) have no public gateways and fail together, so only their backup is listed.
+    """
+    backup = evaluate_backup(network, backed_up)
+    return (backup,) if is_local else (backup, _evaluate_access(network), _evaluate_cluster_loss(network))
+
+
+def evaluate_backup(network: Network, backed_up: Collection[str]) -> OpenItem:
+    """Say which of this operator's organizations have no recorded backup. Another tool may still have made one."""
+    own = [organization.name for organization in network.organizations if organization.managed]
+    missing = [name for name in own if name not in backed_up]
+    if not missing:
+        return OpenItem(topic="backup", state="ok", text="A backup of your keys is recorded.")
+    text = "No backup of the keys is recorded."
+    summary = "no backup recorded"
+    if missing != own:
+        text = f"No backup of the keys of {join_names(missing, most=3)} is recorded."
+        summary = f"no backup recorded for {join_names(missing, most=2)}"
+    return OpenItem(topic="backup", state="warning", text=text, summary=summary, action="back-up")
+
+
+def _evaluate_access(network: Network) -> OpenItem:
+    restriction = _describe_restriction(network)
+    if restriction:
+        return OpenItem(topic="access", state="ok", text=restriction)
+    has_rpc = platform(network.platform.type).can_restrict_rpc
+    foreign = _list_foreign_gateways(network)
+    if foreign and not has_rpc:
+        text = f"Ask the owner of the existing gateway in {join_names(foreign, most=3)} who can connect."
+        return OpenItem(topic="access", state="unknown", text=text)
+    text = "Anyone who reaches a gateway can send transactions." if has_rpc else "Anyone can connect to the gateways."
+    return OpenItem(topic="access", state="warning", text=text, summary="open to anyone", action="restrict")
+
+
+def _describe_restriction(network: Network) -> str:
+    """Return what keeps strangers out, or an empty string if the preset has nothing that does."""
+    if network.gateway.type == "none":
+        return "No gateway exposes the nodes outside their cluster."
+    ranges = network.exposure.source_ranges
+    is_narrow = all(ip_network(cidr, strict=False).prefixlen > 1 for cidr in ranges)
+    if ranges and is_narrow and not _list_foreign_gateways(network):
+        return f"The load balancers are restricted to {join_names(ranges, most=3)}."
+    if network.exposure.rpc == "token":
+        return "JSON-RPC clients need a token."
+    return "The gateways do not expose JSON-RPC." if network.exposure.rpc == "none" else ""
+
+
+def _list_foreign_gateways(network: Network) -> list[str]:
+    """Return the clusters whose gateway bevel-tui does not configure."""
+    return [cluster.name for cluster in network.clusters if cluster.existing_gateway is not None]
+
+
+def _evaluate_cluster_loss(network: Network) -> OpenItem:
+    losses = describe_cluster_losses(network)
+    text = " ".join(losses.warnings) or losses.remark
+    critical = find_critical_clusters(network)
+    if critical:
+        summary = f"can't lose {join_names(critical, 'or', most=3)}"
+        action: OpenAction = "spread" if _can_spread_voters(network) else "back-up-volumes"
+        return OpenItem(topic="cluster-loss", state="warning", text=text, summary=summary, action=action)
+    has_voters = any(service.kind == "consensus" for service in list_services(network))
+    is_known = has_voters and not network.platform.joins_chain
+    return OpenItem(topic="cluster-loss", state="ok" if is_known else "unknown", text=text)
+
+
+def _can_spread_voters(network: Network) -> bool:
+    """Return whether changing the number of nodes in a running network could remove its critical clusters."""
+    if platform(network.platform.type).voter_counts is None:
+        return False
+    # an organization without orderers cannot get any later
+    clusters = {node.cluster for node in list_ledger_nodes(network) if node.role == "orderer"}
+    return len(clusters or {organization.cluster for organization in network.organizations}) >= _MIN_CLUSTERS

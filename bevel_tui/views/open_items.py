@@ -1,0 +1,58 @@
+"""Draw what is still open: a list at the end of a first deployment, and one line on the dashboard."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from bevel_tui.records.open_items import OpenAction, OpenItem
+from bevel_tui.views.state_labels import Line
+from bevel_tui.views.text_width import Canvas, draw_frame, measure, wrap
+
+TITLE = "Before you rely on it"
+
+
+class ActionKey(NamedTuple):
+    """The network action that a screen starts for an item, and the label of its key."""
+
+    verb: str
+    label: str
+
+
+ACTION_KEYS: dict[OpenAction, ActionKey] = {
+    "back-up": ActionKey("back_up", "Back up"),
+    "back-up-volumes": ActionKey("back_up", "Save volumes"),
+    "restrict": ActionKey("edit", "Restrict"),
+    "spread": ActionKey("edit", "Add nodes"),
+}
+
+
+def draw_open_items(items: Sequence[OpenItem], keys: Mapping[str, str], canvas: Canvas) -> list[Line]:
+    """Draw a frame with the items and their keys. `keys` has the key for each available `ActionKey.verb`."""
+    if not items:
+        return []
+    hints = [_draw_key(item, keys) for item in items]
+    width = min(canvas.width - 4 - max(map(measure, hints)), max(len(item.text) for item in items) + 2)
+    lines: list[Line] = []
+    for item, hint in zip(items, hints, strict=True):
+        first, *rest = wrap(Canvas(width), canvas.sign(item.state), item.text)
+        lines += [(*first, (" " * (width - measure(first)), ""), *hint), *rest]
+    return draw_frame(lines, canvas, [(TITLE, "bold")])
+
+
+def draw_open_line(items: Sequence[OpenItem], keys: Mapping[str, str], canvas: Canvas, name: str = "") -> list[Line]:
+    """Draw the warnings as one dimmed line, with the key for the first. `name` tells several networks apart."""
+    warnings = [item for item in items if item.state == "warning"]
+    if not warnings:
+        return []
+    text = canvas.dot.join(item.summary for item in warnings)
+    text = f"{name}: {text}" if name else text[0].upper() + text[1:]
+    hint = _draw_key(warnings[0], keys)
+    return [(*Canvas(canvas.width - measure(hint)).fit((text, "dim")), *hint)]
+
+
+def _draw_key(item: OpenItem, keys: Mapping[str, str]) -> Line:
+    if item.action is None:
+        return ()
+    verb, label = ACTION_KEYS[item.action]
+    return ((f"  {keys[verb]}", "cyan"), (f" {label}", "dim")) if keys.get(verb) else ()
