@@ -31,6 +31,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
+from typing import NamedTuple
 
 import pyrage
 import real_blocks
@@ -44,6 +45,14 @@ from bevel_tui.records.errors import ExitCode
 BEVEL_TUI = (sys.executable, "-m", "bevel_tui")
 #: seconds for the clients to commit, and for the nodes to catch up
 PATIENCE = 300.0
+
+
+class WriteOutcome(NamedTuple):
+    """When a client's write ended, and its confirmed transaction or its error."""
+
+    time: float
+    transaction: str = ""
+    error: str = ""
 
 
 class Drill:
@@ -115,15 +124,25 @@ class Drill:
                         build_client_command(folder),
                         cwd=folder,
                         env={**os.environ, "JOB": json.dumps(job)},
-                        stdout=stack.enter_context((folder / f"{channel or 'chain'}.confirmed").open("w")),
-                        stderr=stack.enter_context((folder / f"{channel or 'chain'}.errors").open("w")),
+                        stdout=stack.enter_context((folder / f"{channel or 'chain'}.outcomes").open("w")),
                     )
                     stack.enter_context(client)
                     stack.callback(client.terminate)
             yield
 
+    def read_outcomes(self) -> dict[Path, list[WriteOutcome]]:
+        """Return the writes in each client's log, which is in a folder named after its organization."""
+        outcomes = {}
+        for path in sorted(self.folder.glob("*/*.outcomes")):
+            *lines, _unfinished = path.read_text().split("\n")
+            outcomes[path] = [WriteOutcome(**json.loads(line)) for line in lines]
+        return outcomes
+
     def read_confirmed_by_client(self) -> dict[Path, set[str]]:
-        return {path: set(path.read_text().split()) for path in self.folder.glob("*/*.confirmed")}
+        confirmed = {}
+        for path, outcomes in self.read_outcomes().items():
+            confirmed[path] = {one.transaction for one in outcomes if one.transaction}
+        return confirmed
 
     def read_confirmed(self) -> set[str]:
         return set().union(*self.read_confirmed_by_client().values())
@@ -135,7 +154,7 @@ class Drill:
         def find_idle_clients() -> Iterator[str]:
             for path, confirmed in self.read_confirmed_by_client().items():
                 if len(confirmed - earlier) < count:
-                    yield f"A client cannot commit. See {path.with_suffix('.errors')}."
+                    yield f"A client cannot commit. See {path}."
 
         wait_until_resolved(find_idle_clients)
 

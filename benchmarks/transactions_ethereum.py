@@ -1,13 +1,12 @@
 """The web3.py clients of transactions.py, which runs this text in a folder of `bevel-tui connect`.
 
-With `steady`, one client writes until it is stopped, and prints the hash of each confirmed transaction.
+With `steady`, one client writes until it is stopped, and prints each confirmed hash or error as JSON, with its time.
 """
 
 import json
 import os
 import random
 import secrets
-import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -39,9 +38,10 @@ def write_steadily() -> None:
     """Use a new account for each transaction, so that one that an outage drops leaves no gap in the nonces."""
     while True:
         try:
-            print(write(connect_new_account(), 1.0), flush=True)
+            outcome = {"transaction": write(connect_new_account(), 1.0)}
         except (Web3Exception, OSError) as error:
-            print(error, file=sys.stderr)
+            outcome = {"error": str(error)}
+        print(json.dumps({"time": time.time(), **outcome}), flush=True)
         time.sleep(1)
 
 

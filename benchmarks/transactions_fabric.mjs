@@ -1,5 +1,5 @@
 // The Fabric clients of transactions.py, which runs this text in a folder of `bevel-tui connect`.
-// With `steady`, one client writes until it is stopped, and prints the ID of each confirmed transaction.
+// With `steady`, one client writes until it is stopped, and prints each confirmed ID or error as JSON, with its time.
 import { createPrivateKey, randomUUID, sign } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
@@ -49,7 +49,8 @@ async function write() {
 }
 
 while (job.steady) {
-  await write().then(console.log, (error) => console.error(error.message));
+  const outcome = await write().then((transaction) => ({ transaction }), (error) => ({ error: error.message }));
+  console.log(JSON.stringify({ time: Date.now() / 1000, ...outcome }));
   await setTimeout(1000);
 }
 
