@@ -35,7 +35,7 @@ def _print_groups() -> None:
     groups = shipped.read_groups()
     _print_group("Recommended", groups.recommended)
     _print_group("For special purposes", groups.specialized)
-    click.echo(click.style(f"{'Older setups':<25}", bold=True) + ", ".join(groups.superseded))
+    click.echo(f"{click.style('Older setups:', bold=True)} {', '.join(groups.superseded)}")
     click.secho("Other ledgers", bold=True)
     _print_wrapped("  ", ", ".join(shipped.list_other_ledgers()))
     click.echo("Try one:   bevel-tui deploy --preset besu-haproxy --sandbox")

@@ -56,6 +56,12 @@ _NOTES_FROM = 24
 _TOPIC_BOX = 36
 #: the gap between clusters that are drawn as plain names
 _GAP = 2
+#: what the loss of a cluster does, from the longest wording to the shortest
+_LOSS_OUTCOMES = {
+    "ok": ("✓ keeps running", "✓ runs", "✓"),
+    "warning": ("✗ stops", "✗"),
+    "unknown": ("? unknown", "?"),
+}
 _EDGES = {"failed": "bold red", "warning": "yellow", "unknown": "yellow", "running": "cyan"}
 
 
@@ -97,7 +103,10 @@ class OrganizationBox:
 
 @dataclass(frozen=True, slots=True)
 class ClusterBox:
-    """A cluster in the drawing. `gateway` is the gateway's name or address, or empty if there is none."""
+    """A cluster in the drawing. `gateway` is the gateway's name or address, or empty if there is none.
+
+    `if_lost` is the ledger's state without this cluster. If it is set, it takes the gateway's place in the border.
+    """
 
     name: str
     organizations: tuple[OrganizationBox, ...] = ()
@@ -107,6 +116,7 @@ class ClusterBox:
     domain: str = ""
     phases: tuple[Phase, ...] = ()
     domain_state: str = PLANNED
+    if_lost: str = ""
 
     @property
     def nodes(self) -> list[DrawnNode]:
@@ -132,6 +142,8 @@ class Drawing:
     facts: tuple[str, ...] = ()
     topics: tuple[str, ...] = ()
     fills_width: bool = False
+    #: a sentence that sums up the clusters' `if_lost`, which the wizard shows below the boxes
+    verdict: Line = ()
 
     @property
     def broken_links(self) -> list[str]:
@@ -339,7 +351,16 @@ def _frame_box(cluster: ClusterBox, content: Sequence[_Inner], canvas: Canvas, n
         edge = "cyan" if name_style == "match" else "dim"
         title = label.fit(*title, (f"  {cluster.owners}".rstrip(), "dim"))
     lines = [line for line, _ in content] + [()] * (canvas.height - 2 - len(content))
+    if cluster.if_lost:
+        return draw_frame(lines, canvas, title, edge=edge, note=cluster.domain, foot=_draw_loss(cluster.if_lost, label))
     return draw_frame(lines, canvas, title, edge=edge, foot=_draw_gateway(cluster, label))
+
+
+def _draw_loss(state: str, canvas: Canvas) -> Line:
+    lead = "if lost: "
+    outcomes = _LOSS_OUTCOMES[state]
+    outcome = next((text for text in outcomes if len(lead + text) <= canvas.width), outcomes[-1])
+    return ((lead, "dim"), (outcome, style(state)))
 
 
 def _draw_gateway(cluster: ClusterBox, canvas: Canvas) -> Line:

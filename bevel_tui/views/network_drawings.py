@@ -7,6 +7,7 @@ from bevel_tui.diagnosis.relations.network_presence import is_installed
 from bevel_tui.diagnosis.rules.helm import has_claims
 from bevel_tui.network.wizard import choices, fields, questions, tables
 from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.network.wizard.loss_outlook import LossOutlook, predict_losses
 from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import PLATFORMS
@@ -26,7 +27,7 @@ from bevel_tui.views.drawing import (
 )
 from bevel_tui.views.fault_marks import FaultMarks, locate_faults
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview, find_network
-from bevel_tui.views.state_labels import few
+from bevel_tui.views.state_labels import draw_sign, few, style
 
 #: maximum number of symbols for one role; validation refuses larger counts, but the user may have typed one
 _MAX_NODES = 100
@@ -40,10 +41,13 @@ def describe_draft(draft: Draft) -> Drawing:
         names = [tables.name_entry(draft, root) for root in tables.list_entries(draft, table)]
         if names:
             facts.append(f"{table.title.lower()}: {few(names)}")
-    return Drawing(tuple(_plan_cluster(draft, index) for index in range(len(draft.clusters))), facts=tuple(facts))
+    outlook = predict_losses(draft)
+    clusters = tuple(_plan_cluster(draft, index, outlook) for index in range(len(draft.clusters)))
+    verdict = (draw_sign(outlook.state), (outlook.sentence, style(outlook.state)))
+    return Drawing(clusters, facts=tuple(facts), verdict=verdict)
 
 
-def _plan_cluster(draft: Draft, index: int) -> ClusterBox:
+def _plan_cluster(draft: Draft, index: int, outlook: LossOutlook) -> ClusterBox:
     name = str(draft.get(("clusters", index, "name")))
     gateway = ""
     domain = ""
@@ -53,7 +57,8 @@ def _plan_cluster(draft: Draft, index: int) -> ClusterBox:
         if not (draft.by_address or draft.has_address_names):
             domain = str(draft.get(("clusters", index, "domain")) or "")
     organizations = tuple(_plan_organization(draft, number) for number in numbers)
-    return ClusterBox(name, organizations, _evaluate_answers(draft, "clusters", index), gateway, domain=domain)
+    state = _evaluate_answers(draft, "clusters", index)
+    return ClusterBox(name, organizations, state, gateway, domain=domain, if_lost=outlook.clusters[name])
 
 
 def _plan_organization(draft: Draft, index: int) -> OrganizationBox:

@@ -73,13 +73,23 @@ def _list_tasks(plan: Plan) -> list[str]:
     return tasks
 
 
+def _round_figures(footprint: Footprint) -> tuple[float, ...]:
+    """Return the table's columns. They are rounded before any sum, so that the displayed figures add up."""
+    cores = round(footprint.millicores / 1000, 1)
+    memory = round(footprint.memory / 2**30, 1)
+    return footprint.releases, footprint.pods, cores, memory, footprint.gibibytes, footprint.balancers
+
+
+def describe_total(wanted: Mapping[str, Footprint]) -> str:
+    """Return what the network requests in all clusters together."""
+    _, _, cores, memory, volumes, balancers = map(sum, zip(*map(_round_figures, wanted.values()), strict=True))
+    text = f"{cores:.1f} cores, {memory:.1f} GiB of memory, {volumes} GiB of volumes"
+    return f"{text}, {plural(int(balancers), 'load balancer')}" if balancers else text
+
+
 def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Line]:
     table = [("Cluster", "Releases", "Pods", "Cores", "Memory", "Volumes", "Balancers")]
-    # Round before summing, so that the displayed figures add up to the total.
-    figures = {
-        name: (each.releases, each.pods, round(each.millicores / 1000, 1), round(each.memory / 2**30, 1), each.gibibytes, each.balancers)
-        for name, each in wanted.items()
-    }  # fmt: skip
+    figures = {name: _round_figures(each) for name, each in wanted.items()}
     sums = [("all", tuple(map(sum, zip(*figures.values(), strict=True))))] if len(wanted) > 1 else []
     for name, (releases, pods, cores, memory, volumes, balancers) in (*figures.items(), *sums):
         sizes = (f"{cores:.1f}", f"{memory:.1f} GiB", f"{volumes} GiB")

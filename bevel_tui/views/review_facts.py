@@ -13,23 +13,30 @@ from dataclasses import replace
 
 from bevel_tui.network.fatal_losses import describe_cluster_losses
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_ledger_nodes
+from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import Draft
-from bevel_tui.network.wizard.summary import describe_ledger, describe_version_status, summarize_section
+from bevel_tui.network.wizard.loss_outlook import assess_network
+from bevel_tui.network.wizard.summary import (
+    describe_ledger,
+    describe_version_status,
+    list_permanent_choices,
+    summarize_section,
+)
 from bevel_tui.plan.footprint import Footprint, footprint
 from bevel_tui.plan.forecast import Forecast
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.address_names import is_placeholder
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.confirmation_text import targets
 from bevel_tui.views.drawing import Drawing, DrawnNode, name_role
 from bevel_tui.views.network_drawings import describe_draft
-from bevel_tui.views.plan_needs import list_cluster_warnings
+from bevel_tui.views.plan_needs import describe_total, list_cluster_warnings
 from bevel_tui.views.problems import format_error
 from bevel_tui.views.state_labels import Line, plural
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.views.text_width import Canvas, wrap, wrap_fact
 
 LABEL_WIDTH = len("Organizations")
 
@@ -108,6 +115,26 @@ def describe_size(forecast: Forecast) -> str:
     return f"{nodes} of {organizations} in {plural(len(forecast.network.clusters), 'cluster')}"
 
 
+def draw_commitments(draft: Draft, forecast: Forecast, canvas: Canvas) -> list[Line]:
+    """Render what the network's layout costs, and which answers cannot be changed after the first deployment."""
+    permanent = join_names(list(list_permanent_choices(draft).values()), "or")
+    return [
+        *wrap_fact(canvas, "Cost       ", _describe_cost(forecast)),
+        *wrap_fact(canvas, "Permanent  ", f"You can't later change {permanent}."),
+    ]
+
+
+def _describe_cost(forecast: Forecast) -> str:
+    total = f"{describe_total(measure_clusters(forecast))}."
+    for service in list_services(forecast.network):
+        voters = list(service.quorum.list_nodes())
+        largest_share = max(Counter(node.cluster for node in voters).values(), default=0)
+        if service.kind == "consensus" and largest_share < service.quorum.needed:
+            quorum = f"{service.quorum.needed} of {plural(len(voters), voters[0].role)}"
+            return f"{total} Each block needs {quorum}, so it waits for traffic between clusters."
+    return total
+
+
 def describe_forecast(draft: Draft, forecast: Forecast) -> Drawing:
     """Return a drawing of the draft with the forecast's nodes and domains."""
     drawing = describe_draft(draft)
@@ -151,6 +178,8 @@ def draw_warnings(forecast: Forecast, warnings: Iterable[str], canvas: Canvas) -
     losses = describe_cluster_losses(forecast.network)
     if losses.remark:
         remark = (f"  {losses.remark}", "dim") if losses.warnings else (losses.remark, "")
+        if assess_network(forecast.network).state == "ok":
+            remark = (f"{canvas.sign('ok')[0]}{losses.remark}", "green")
         paragraphs.insert(len(losses.warnings), remark)
     if forecast.conflict is not None:
         paragraphs[:0] = [(line, "red") for line in f"Error: {format_error(forecast.conflict)}".splitlines()]

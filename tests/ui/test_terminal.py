@@ -48,7 +48,7 @@ def start_to_review(screen: Terminal) -> None:
     """The sandbox, and every proposal as it is."""
     screen.wait("New network")
     screen.keys("Enter")
-    screen.wait("2 of 2 selected", "● ready")
+    screen.wait("2 of 3 selected", "● ready")
     for words in (
         "Ethereum for organizations",
         "in the firewall for east, west",

@@ -78,7 +78,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
     async with running(app, size) as pilot:
         ann = Operator(app, pilot)
         await ann.presses("enter")
-        await ann.expect_screen("clusters", "2 of 2 selected", "● ready")
+        await ann.expect_screen("clusters", "2 of 3 selected", "● ready")
         await ann.steps("ctrl+n", "down", "space", "ctrl+n", "ctrl+n", "enter", "down", "down")
         await ann.types("1")  # one orderer keeps the test short
         await ann.expect_screen("organizations", "Orderers")

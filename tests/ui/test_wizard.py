@@ -170,14 +170,13 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
         setup.draft.set(("clusters", 0, "domain"), "west.acme.org")
         await press(pilot, "ctrl+n")
         assert here(pilot) == "platform"
+        await press(pilot, "ctrl+e")
         field = app.screen.query_one("#field-platform-version", Input)
-        field.focus()
-        await ready_now(pilot)
         await type_text(pilot, "a b")
         shows(pilot, "✗ must be an image tag")
         await press(pilot, "ctrl+n")
         assert here(pilot) == "platform" and app.focused is field
-        await press(pilot, "ctrl+e", "ctrl+e")
+        await press(pilot, "ctrl+e", "ctrl+e", "ctrl+e")
         field = app.screen.query_one("#field-platform-version", Input)
         assert app.focused is field and field.value == "a b"  # more settings and fewer; whoever types goes on typing
         field.value = ""
@@ -343,7 +342,8 @@ async def test_a_choice_by_key_click_and_list(monkeypatch: pytest.MonkeyPatch, t
         assert setup.draft.get(("clusters", 0, "provider")) == "aws"
         await press(pilot, "left")
         assert setup.draft.get(("clusters", 0, "provider")) == "other"
-        await press(pilot, "ctrl+n")
+        await press(pilot, "ctrl+n", "ctrl+e")
+        await settle(pilot)
         consensus = app.screen.query_one("#field-platform-consensus")
         await pilot.click(consensus, offset=(10, 1))
         await ready_now(pilot)
@@ -571,7 +571,7 @@ async def test_entering_a_genesis_asks_for_enodes_instead_of_a_consensus(monkeyp
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
         await two_clusters(pilot)
-        await press(pilot, "ctrl+n", "tab", "tab", "tab")
+        await press(pilot, "ctrl+n", "ctrl+e", "tab")
         await type_text(pilot, "g.json")
         shows(pilot, "External nodes")
         settings = setup.draft.document()["platform"]

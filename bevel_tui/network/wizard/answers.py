@@ -287,9 +287,7 @@ class Draft:
         """
         self._cached_result = None
         self._residents.clear()
-        organizations = self._tree["organizations"]
-        if not any(organizations) and len(organizations) == proposals.organization_count(len(self.clusters)):
-            organizations.clear()  # they are only proposals, so their number should follow the number of clusters
+        self._resize_organizations(len(contexts))
         previous_contexts = self.contexts
         cluster_switches = {key: self._switches.pop(key) for key in list(self._switches) if len(key) > 1}
         for entry in self._tree["clusters"]:
@@ -299,6 +297,16 @@ class Draft:
             context = previous_contexts[int(position)]
             if context in contexts:
                 self._switches[name, str(contexts.index(context))] = answer
+
+    def _resize_organizations(self, cluster_count: int) -> None:
+        """Keep one organization per cluster, unless the user has chosen their number. No edited one is removed."""
+        organizations = self._tree["organizations"]
+        if not self.is_new or len(organizations) != proposals.organization_count(len(self.clusters)):
+            return
+        while organizations and not organizations[-1]:
+            organizations.pop()
+        while organizations and len(organizations) < proposals.organization_count(cluster_count):
+            organizations.append({})
 
     @property
     def contexts(self) -> tuple[str, ...]:
@@ -472,6 +480,7 @@ class Draft:
     def _organization(self, index: int, entry: dict[str, Any]) -> dict[str, object]:
         for key in ("name", "cluster"):
             entry[key] = self.get(("organizations", index, key))
+        entry.pop(proposals.SHOWN_NODES, None)
         roles_key = role_field(self.platform)
         for other_key in dict.fromkeys(record.roles_field for record in PLATFORMS.values()):
             if other_key != roles_key:

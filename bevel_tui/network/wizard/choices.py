@@ -34,8 +34,11 @@ _DESCRIPTIONS = {
     "istio": ("A service mesh", ""),
     "none": ("One cluster, no outside access and no DNS", "none"),
 }
+#: Presets and Bevel's guides call Emissary-ingress by its former name.
+_TITLES = {"ambassador": "Ambassador (Emissary)"}
 GATEWAYS: Mapping[str, ChoiceDescription] = {
-    name: ChoiceDescription(each.title, *_DESCRIPTIONS[name]) for name, each in facts.GATEWAYS.items()
+    name: ChoiceDescription(_TITLES.get(name, each.title), *_DESCRIPTIONS[name])
+    for name, each in facts.GATEWAYS.items()
 }
 
 _EDITIONS = {"emissary": GATEWAYS["ambassador"].title, "edge-stack": "Ambassador Edge Stack"}
@@ -51,14 +54,21 @@ def name_gateway(gateway: str, edition: str | None = None) -> str:
     return GATEWAYS[gateway].title if gateway in GATEWAYS else gateway
 
 
-def group_platforms() -> dict[str, tuple[str, ...]]:
-    """Return all platforms in the wizard's order, grouped by whether they have been tested on real nodes."""
+#: the ledgers that are always listed; the rest are behind the entry `OTHER_PLATFORMS`
+MAIN_PLATFORMS = ("besu", "fabric")
+OTHER_PLATFORMS = "other"
+OTHER_PLATFORMS_ENTRY = ChoiceDescription("Other ledgers", "GoQuorum, Indy, Corda and Substrate")
+
+
+def group_other_platforms() -> dict[str, tuple[str, ...]]:
+    """Return the platforms behind `OTHER_PLATFORMS`, grouped by whether they have been tested on real nodes."""
     from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
     from bevel_tui.platforms.registry import PLATFORMS
 
+    names = [name for name in PLATFORMS if name not in MAIN_PLATFORMS]
     return {
-        "Tested on real nodes": tuple(name for name in PLATFORMS if name in TESTED_VERSIONS),
-        "Never run on real nodes": tuple(name for name in PLATFORMS if name not in TESTED_VERSIONS),
+        "Older, tested on real nodes": tuple(name for name in names if name in TESTED_VERSIONS),
+        "Never run on real nodes": tuple(name for name in names if name not in TESTED_VERSIONS),
     }
 
 
@@ -82,6 +92,20 @@ def refusals_by_gateway(platform: str, clusters: int) -> Mapping[str, str | None
     from bevel_tui.network.model import GatewayName
 
     return {name: _find_refusal_reason(platform, name, max(clusters, 1)) for name in get_args(GatewayName)}
+
+
+def list_unusable_gateways(platform: str) -> dict[str, str]:
+    """Return the title of each gateway that a platform cannot use, with a reason that fits beside it."""
+    from bevel_tui.platforms.registry import PLATFORMS
+
+    refusals = refusals_by_gateway(platform, 1)
+    reasons = {}
+    for name in filter(refusals.get, refusals):
+        if name == "istio" and refusals["gateway-api"] is None:
+            reasons[GATEWAYS[name].title] = "Works only through Gateway API"
+        else:
+            reasons[GATEWAYS[name].title] = f"Has no routes for {PLATFORMS[platform].title}"
+    return reasons
 
 
 def _find_refusal_reason(platform: str, gateway: str, clusters: int) -> str | None:

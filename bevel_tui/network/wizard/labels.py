@@ -40,6 +40,21 @@ def find_question(path: YamlPath) -> str:
     return _read_texts().text("questions", name_field(path))
 
 
+def explain_term(path: YamlPath) -> str:
+    """Return what the field or table at `path` means to someone who is new to ledgers, or "" if its label says it."""
+    return _read_texts().text("terms", name_field(path))
+
+
+def explain_organizations(roles_field: str) -> str:
+    """Return what organizations are, and what the kinds of nodes in `roles_field` do."""
+    return f"{explain_term(('organizations',))} {explain_term(('organizations', roles_field))}".strip()
+
+
+def read_permanent_phrases() -> dict[str, str]:
+    """Return the review's phrase for each permanent answer, by dotted path. ``{}`` stands for the answer."""
+    return dict(_read_texts().mapping("permanent"))
+
+
 def find_label(path: YamlPath, value: str) -> Label:
     """Return the label for a value of the field at `path`."""
     texts = _read_texts()

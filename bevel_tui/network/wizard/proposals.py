@@ -21,6 +21,9 @@ from bevel_tui.records.survey import SurveyRow
 
 PLATFORM = next(iter(PLATFORMS))
 
+#: the key under which a draft's organization keeps, for each platform, the proposed nodes that the user has seen
+SHOWN_NODES = "~shown"
+
 _FALLBACK_NAMES = ("supplychain", "carrier", "manufacturer", "warehouse", "store", "bank", "auditor", "customs")
 
 #: provider name in the survey -> provider name in a preset
@@ -146,7 +149,9 @@ def propose_nodes(draft: Answers, index: int) -> dict[str, object]:
     if list_unused_settings(draft):
         return {**nodes, "validators": 0}
     voters = propose_voters(draft)
-    return {**nodes, **voters[index]} if index < len(voters) else nodes
+    if index < len(voters):
+        return {**nodes, **voters[index]}
+    return dict(draft.find_answer(("organizations", index, SHOWN_NODES, draft.platform)) or nodes)
 
 
 def propose_voters(draft: Answers) -> list[dict[str, int]]:

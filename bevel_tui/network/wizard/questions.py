@@ -73,27 +73,31 @@ def clusters(draft: Draft) -> tuple[FieldGroup, ...]:
 # ---------------------------------------------------------------- platform
 
 
-def _feature_field(setting: Field) -> Field:
-    examples = {"genesis": "path/to/genesis.json", "external_nodes": "enode://KEY@host:30303"}
-    return replace(setting, is_featured=True, example=examples[str(setting.path[-1])])
+#: the advanced settings that are listed first
+_FIRST_ADVANCED = ("version", "genesis", "external_nodes", "consensus")
+_EXAMPLES = {"genesis": "path/to/genesis.json", "external_nodes": "enode://KEY@host:30303"}
 
 
 def platform(draft: Draft) -> tuple[FieldGroup, ...]:
     """Return the questions about the ledger and its settings."""
-    kind = draft.platform
-    record = record_of(kind)
+    record = record_of(draft.platform)
     skipped = ("type", *record.settings_not_asked, *list_unused_settings(draft))
-    names = [name for name in schema.list_settings(kind) if name not in skipped]
-    names.sort(key=lambda name: name not in record.main_settings)
-    settings = [field(("platform", name), kind, advanced=name not in record.main_settings) for name in names]
-    featured = ("genesis", "external_nodes") if list_unused_settings(draft) else ("genesis",)
-    settings = [_feature_field(setting) if setting.path[-1] in featured else setting for setting in settings]
-    settings.sort(key=lambda setting: bool(setting.question))
-    main_settings = [setting for setting in settings if setting.is_featured or not setting.advanced]
+    names = [name for name in schema.list_settings(draft.platform) if name not in skipped]
+    settings = {name: _ask_for_setting(draft, name) for name in names}
+    first = [settings.pop(name) for name in _FIRST_ADVANCED if name in settings]
+    main = [replace(settings.pop(name), advanced=False) for name in record.main_settings if name in settings]
     return (
-        FieldGroup("", (field(("platform", "type")), field(("name",)), *main_settings)),
-        FieldGroup("", tuple(setting for setting in settings if setting not in main_settings)),
+        FieldGroup("", (field(("platform", "type")), field(("name",)), *main)),
+        FieldGroup("", tuple(first)),
+        FieldGroup("", tuple(settings.values())),
     )
+
+
+def _ask_for_setting(draft: Draft, name: str) -> Field:
+    setting = field(("platform", name), draft.platform, advanced=True)
+    if name not in _EXAMPLES:
+        return setting
+    return replace(setting, example=_EXAMPLES[name], is_featured=bool(list_unused_settings(draft)))
 
 
 # ---------------------------------------------------------------- gateway

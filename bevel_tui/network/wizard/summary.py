@@ -6,10 +6,12 @@ from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import SWITCH, Draft
 from bevel_tui.network.wizard.choices import describe_test_status, name_gateway
 from bevel_tui.network.wizard.fields import field
+from bevel_tui.network.wizard.labels import name_field, read_permanent_phrases
 from bevel_tui.network.wizard.proposals import new_settings
 from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
 from bevel_tui.platforms.common.versions.version_facts import find_advisories, read_current
 from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.preset_problem import YamlPath
 
 _ACCESS = {"everyone": "open to everyone", "token": "clients need a token", "no-rpc": "no JSON-RPC from outside"}
 _DNS = {
@@ -40,10 +42,20 @@ def describe_ledger(draft: Draft, version: str = "") -> str:
     """Return the ledger's name, version and main choices. `version` overrides the draft's version."""
     record = PLATFORMS[draft.platform]
     parts = [f"{record.title} {version or draft.get(('platform', 'version')) or ''}".strip()]
-    for setting in questions.platform(draft)[0].fields:
-        if setting.question:
-            parts.append(setting.name_choice(draft.show(setting)))
+    for group in questions.platform(draft):
+        parts += [setting.name_choice(draft.show(setting)) for setting in group.fields if setting.question]
     return ", ".join(parts)
+
+
+def list_permanent_choices(draft: Draft) -> dict[YamlPath, str]:
+    """Return a phrase for each of the main answers that cannot be changed without creating a new ledger."""
+    phrases: dict[YamlPath, str] = {}
+    asked = [setting for section in questions.SECTIONS for setting in section.list_fields(draft)]
+    for name, phrase in read_permanent_phrases().items():
+        setting = next((setting for setting in asked if name_field(setting.path) == name), None)
+        if setting is not None:
+            phrases[setting.path] = phrase.format(setting.name_choice(draft.show(setting)))
+    return phrases
 
 
 def describe_version_status(draft: Draft) -> tuple[str, str]:

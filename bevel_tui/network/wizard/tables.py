@@ -14,7 +14,7 @@ from bevel_tui.network import schema
 from bevel_tui.network.free_names import free_name
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.fields import Field, field
-from bevel_tui.network.wizard.proposals import propose_nodes, propose_voters, role_field
+from bevel_tui.network.wizard.proposals import SHOWN_NODES, propose_nodes, propose_voters, role_field
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.preset_problem import YamlPath
 
@@ -108,17 +108,14 @@ def pin_names(draft: Draft, table: ListTable) -> None:
 
 
 def _pin_nodes(draft: Draft) -> None:
-    """Store the proposed nodes as answers, so that what the user has seen does not change with the number of
-    organizations.
+    """Keep the proposed nodes, so that what the user has seen does not change with the number of organizations.
 
-    Voters that are spread over the clusters stay proposals, so that those of a removed organization are replaced.
+    Voters that are spread over the clusters are not kept, so that those of a removed organization are replaced.
     """
     if not draft.is_new or propose_voters(draft):
         return
     for index in range(len(draft.organizations)):
-        for role in propose_nodes(draft, index):
-            path = ("organizations", index, role_field(draft.platform), role)
-            draft.set(path, draft.get(path))
+        draft.set(("organizations", index, SHOWN_NODES, draft.platform), propose_nodes(draft, index))
 
 
 def add_entry(draft: Draft, table: ListTable, organization: int = 0) -> YamlPath:

@@ -150,7 +150,7 @@ class Platform(PlatformNaming):
     """If set, the wizard spreads the voters over three or more clusters instead of following `proposed_nodes`."""
     proposed_organizations: Sequence[str] = field(default=())
     """The organization names that the wizard proposes. By default, it uses names from a supply chain example."""
-    main_settings: Sequence[str] = ("version", "consensus")
+    main_settings: Sequence[str] = ()
     """The settings that most users need to choose. The others have sensible defaults."""
     settings_not_asked: Sequence[str] = ()
     """Settings that the wizard's platform step does not ask about.

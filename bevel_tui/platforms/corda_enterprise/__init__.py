@@ -18,7 +18,7 @@ PLATFORM = replace(
     maintenance="commercial; needs a licence",
     settings=CordaEnterprise,
     namespace_suffix="ent",
-    main_settings=("version", "cenm_version", "images"),
+    main_settings=("images",),
     labels={"cenm_version": "CENM version"},
     only_in_volumes={
         "cenm": {"": "the identity manager and network map databases"},

@@ -105,7 +105,7 @@ PLATFORM = Platform(
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},
     # An even number of orderers tolerates no more failures than the odd number below it.
     voter_counts=VoterCounts("orderers", step=2),
-    main_settings=("version", "state_database"),
+    main_settings=("state_database",),
     settings_not_asked=("channels", "chaincodes", "external_organizations", "service_names"),
     settings_without_table=("external_organizations",),
     new_settings=lambda network: {"version": read_current("fabric"), "service_names": "short"},

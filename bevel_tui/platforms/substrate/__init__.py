@@ -45,7 +45,7 @@ PLATFORM = Platform(
         "validators": share(4, index, min(count, 2)) if index < 2 else 0,
         "members": 1,
     },
-    main_settings=("version", "chain"),
+    main_settings=("chain",),
     proposed_organizations=("oem", "tierone", "tiertwo", "tierthree", "retailer"),
     steady_blocks=True,
     shell_question=("system_health", "[]"),

@@ -27,7 +27,7 @@ from bevel_tui.ui.widgets.dialog import link_keys, show_dialog
 from bevel_tui.ui.widgets.options import DescribedOptions
 
 #: The width of a value's label, which keeps the help texts of all choices in a step aligned
-_LABEL_WIDTH = 26
+CHOICE_LABEL_WIDTH = 26
 _CURSOR = "$block-cursor-foreground on $block-cursor-background"
 
 
@@ -188,7 +188,7 @@ class ListedChoice(Choice):
             is_chosen = choice == self.value
             line = Content.assemble(
                 ("  ● ", "bold $primary") if is_chosen else ("  ○ ", "$text-muted"),
-                (f"{label.title:<{_LABEL_WIDTH - 1}} ", "bold" if is_chosen else ""),
+                (f"{label.title:<{CHOICE_LABEL_WIDTH - 1}} ", "bold" if is_chosen else ""),
                 (label.help, "$text-muted"),
             )
             if self.has_focus and choice == self._cursor:
@@ -208,6 +208,24 @@ class ListedChoice(Choice):
             self.refresh()
         else:
             move_focus(self, by)
+
+    def take_highlighted(self) -> str | None:
+        """Select the value that the cursor was moved to and return it, or return None if it is selected already.
+
+        `Changed` is not posted, so the caller can store the value before it does anything else.
+        """
+        value = self._highlighted
+        self._highlighted = None
+        if value is None or value == self.value:
+            return None
+        self.show(value)
+        return value
+
+    def replace_choices(self, choices: Sequence[str], highlighted: str) -> None:
+        """List other values, and move the cursor to one of them."""
+        self.choices = tuple(choices)
+        self._highlighted = highlighted
+        self.refresh(layout=True)
 
     def on_blur(self) -> None:
         """Move the cursor back to the selected value."""

@@ -22,6 +22,7 @@ from textual.widgets import Input, Static
 
 from bevel_tui.network.wizard.answers import Draft, ValidationResult
 from bevel_tui.network.wizard.fields import Field
+from bevel_tui.network.wizard.labels import explain_term
 from bevel_tui.network.wizard.questions import FieldGroup
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath
 from bevel_tui.ui.help import with_help
@@ -33,9 +34,7 @@ from bevel_tui.views.state_labels import glyph, style
 #: The label width in cells, which must match wizard.tcss
 _LABEL_WIDTH = 28
 #: The first paragraph is empty so that nothing appears in the hint line.
-CHOICE_HELP = (
-    "\n\nClick an option, or move to it and press Space or Enter. Press Enter on the selected option to continue."
-)
+CHOICE_HELP = "\n\nClick an option, or move to it and press Space or Enter. Next also takes the highlighted option."
 #: Input instructions for each kind of field
 _INSTRUCTIONS = {
     "secret": "Secrets are not stored in presets. Type env:NAME for an environment variable, or file:/path for a file. "
@@ -280,6 +279,8 @@ def help_text(field: Field) -> str:
         values = "\n".join(f"{field.describe(choice).title}: {choice}" for choice in field.choices)
         paragraphs = [CHOICE_HELP]
         paragraphs += [field.help, values] if field.path[0] != "~" else []
+    if term := explain_term(field.path):
+        paragraphs = [term, *map(str.lstrip, paragraphs)]
     if field.kind in _INSTRUCTIONS:
         paragraphs.append(_INSTRUCTIONS[field.kind])
     if field.default not in (None, "", False):
@@ -304,6 +305,9 @@ class Form(VerticalScroll, can_focus=False):
         """Posted when an answer changes."""
 
         path: YamlPath
+
+    class AdvancedToggled(Message):
+        """Posted when the advanced settings have been shown or hidden."""
 
     class Completed(Message):
         """Posted when the user presses Enter in the last field."""
@@ -395,6 +399,11 @@ class Form(VerticalScroll, can_focus=False):
         """Return the kinds and labels of the visible fields. Rows can be reused as long as this does not change."""
         return [[(f.kind, f.label, f.question and f.choices) for f in fields] for _, fields in self._group_into_cards()]
 
+    @property
+    def is_expanded(self) -> bool:
+        """Whether the advanced settings are shown."""
+        return self._opened
+
     async def toggle(self) -> None:
         """Expand the advanced settings and focus the first one, or collapse them and restore the previous focus."""
         async with self._rebuild_lock:
@@ -402,6 +411,7 @@ class Form(VerticalScroll, can_focus=False):
             focused = self.screen.focused
             self._opened = not self._opened
             await self._rebuild_rows()
+        self.post_message(self.AdvancedToggled())
         self.evaluate()
         new_rows = [row for row in self.query(FieldRow) if row.field.path not in earlier_paths]
         if new_rows:
@@ -425,6 +435,15 @@ class Form(VerticalScroll, can_focus=False):
     def on_choice_changed(self, event: Choice.Changed) -> None:
         event.stop()
         self._answer(event.choice.query_ancestor(FieldRow), event.value or "")
+
+    def take_highlighted(self) -> bool:
+        """Store the option that the user has moved the cursor to as its field's answer. Return whether there was one."""
+        for choice in self.query(ListedChoice):
+            value = choice.take_highlighted()
+            if value is not None:
+                self._answer(choice.query_ancestor(FieldRow), value)
+                return True
+        return False
 
     def _answer(self, row: FieldRow, text: str) -> None:
         if isinstance(row.control, TypedField) and text == row.shown():

@@ -41,6 +41,8 @@ _BATCH_SECONDS = 0.05
 #: The widths of a step and of the preview including margins, which must match wizard.tcss
 _PAGE = 150
 _PREVIEW = 41
+#: With up to this many contexts, a small terminal has room for the drawing.
+_FEW_CONTEXTS = 4
 _SOURCES = {"own": START_ENTRIES["new"], "local": START_ENTRIES["local"], "simulated": START_ENTRIES["sandbox"]}
 
 
@@ -130,6 +132,9 @@ class ClustersScreen(StepScreen):
         self.table.refill = self._filter_contexts
         self._load_contexts()
         self.set_focus(self.table)
+
+    def count_spare_lines(self) -> int:
+        return 6 if len(self.setup.rows) <= _FEW_CONTEXTS else 1
 
     def _load_contexts(self) -> None:
         empty_message = _NO_CLUSTERS

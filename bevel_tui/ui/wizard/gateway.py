@@ -1,4 +1,4 @@
-"""The wizard's Gateway step. It lists only the supported gateways, and its help explains why the others are missing."""
+"""The wizard's Gateway step. Gateways that the ledger cannot use are listed last, each with the reason."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.card import Card
-from bevel_tui.ui.widgets.choice import Choice, ListedChoice
+from bevel_tui.ui.widgets.choice import CHOICE_LABEL_WIDTH, Choice, ListedChoice
 from bevel_tui.ui.widgets.form import Form
-from bevel_tui.ui.wizard.step import StepScreen
+from bevel_tui.ui.wizard.step import ShortcutStepScreen
 from bevel_tui.views.plan_needs import list_firewall_tasks
 
 _TYPE: YamlPath = ("gateway", "type")
 _EDITION: YamlPath = ("gateway", "edition")
 _EXISTING = "existing"
-_HELP = "Other clusters and your applications connect to the nodes through the gateway."
+_HELP = "The gateway is the ingress for your applications and for the other clusters."
 
 
 def _list_editions(gateway: str) -> dict[str, Label]:
@@ -34,13 +34,14 @@ def _list_editions(gateway: str) -> dict[str, Label]:
     return {f"{gateway}:{name}": edition.describe(name) if name == "edge-stack" else usual for name in edition.choices}
 
 
-class GatewayScreen(StepScreen):
+class GatewayScreen(ShortcutStepScreen):
     """Shows the available gateways, the ports to open, and the settings for each cluster.
 
     An option's ID is ``GATEWAY``, ``GATEWAY:EDITION`` or ``GATEWAY:existing``.
     """
 
     section_id = "gateway"
+    remark = "the rest is optional"
 
     def content(self) -> ComposeResult:
         refusals = self._list_unsupported_reasons()
@@ -54,9 +55,14 @@ class GatewayScreen(StepScreen):
         )
         reasons = [f"{choices.GATEWAYS[name].title}: {reason}" for name, reason in refusals.items() if reason]
         with_help(options, "\n\n".join((_HELP, *reasons)))
-        yield Card(self.section.sentence, options, id="main-question")
+        yield Card(self.section.sentence, options, Static(self._draw_unusable(), id="unusable"), id="main-question")
         yield Form(self.draft, self.section.groups(self.draft), skip=(_TYPE, _EDITION))
         yield Static("", id="ports")
+
+    def _draw_unusable(self) -> Content:
+        reasons = choices.list_unusable_gateways(self.draft.platform)
+        lines = [f"  ✗ {title:<{CHOICE_LABEL_WIDTH}}{reason}" for title, reason in reasons.items()]
+        return Content.styled("\n".join(lines), "$text-muted")
 
     def _list_unsupported_reasons(self) -> dict[str, str | None]:
         count = len({self.draft.get(("organizations", i, "cluster")) for i in range(len(self.draft.organizations))})
@@ -103,13 +109,17 @@ class GatewayScreen(StepScreen):
         self.focus_question("#gateways", _TYPE)
 
     def on_choice_changed(self, event: Choice.Changed) -> None:
-        name, _, variant = str(event.value).partition(":")
+        self.answer_main_question(str(event.value))
+        self.call_later(self.answered, _TYPE)
+
+    def answer_main_question(self, value: str) -> bool:
+        name, _, variant = value.partition(":")
         self.draft.set(_TYPE, name)
         if variant not in ("", _EXISTING):
             self.draft.set(_EDITION, variant)
         for index in range(len(self.draft.clusters)):
             self.draft.set((SWITCH, "edge", index), _EXISTING if variant == _EXISTING else "install")
-        self.call_later(self.answered, _TYPE)
+        return True
 
     def show_answers(self) -> None:
         """Update the list of ports to open."""

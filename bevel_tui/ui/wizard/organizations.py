@@ -19,6 +19,8 @@ from textual.widgets import DataTable, Static
 from bevel_tui.network.wizard import questions, tables
 from bevel_tui.network.wizard.answers import place
 from bevel_tui.network.wizard.fields import Field
+from bevel_tui.network.wizard.labels import explain_organizations, explain_term
+from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.network.wizard.tables import ORGANIZATIONS, ListTable
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
@@ -27,11 +29,10 @@ from bevel_tui.ui.widgets.dialog import link_actions
 from bevel_tui.ui.widgets.form import FieldRow, Form, draw_field_problem
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
-from bevel_tui.ui.wizard.step import StepScreen
+from bevel_tui.ui.wizard.step import ShortcutStepScreen
 
 _HELP = (
-    "The first organization is the network's founder.\n\n"
-    "Each organization is a member of the network with its own keys and nodes. The first one creates the ledger. "
+    "Each organization has its own keys and nodes. The first one, the founder, creates the ledger. "
     "Use Shift+Up and Shift+Down to reorder them, and the number keys to switch to the ledger's other tables, if any."
 )
 #: The maximum width of a value in the table
@@ -40,10 +41,11 @@ _MAX_CELL_WIDTH = 32
 _FORM_ONLY = ("source", "registry")
 
 
-class OrganizationsScreen(StepScreen):
+class OrganizationsScreen(ShortcutStepScreen):
     """Shows a table and a form for editing organizations or the entries of another list."""
 
     section_id = "organizations"
+    remark = "optional"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("plus,insert", "add", "Add", show=False, id="organizations.add", tooltip="Add a row to the table"),
         Binding("minus,delete", "remove", "Remove", show=False, id="organizations.remove", tooltip="Remove the row under the cursor"),
@@ -55,10 +57,9 @@ class OrganizationsScreen(StepScreen):
     _list: ListTable = ORGANIZATIONS
 
     def content(self) -> ComposeResult:
-        yield Static(Content(self.section.sentence), id="question")
         with Vertical(id="split"):
             with TabbedBox(id="lists", classes="panel"):
-                yield with_help(Table(id="organizations"), _HELP)
+                yield Table(id="organizations")
             with Vertical(id="entry"):
                 yield Static(id="organization-note")
                 yield Form(self.draft, questions.organizations(self.draft)[:1])
@@ -104,7 +105,7 @@ class OrganizationsScreen(StepScreen):
             box.show_tabs([each.title for each in all_tables], all_tables.index(self._list))
         else:
             box.border_title = Content.styled(self.section.sentence, "bold")
-        self.query_one("#question").display = len(all_tables) > 1  # otherwise the border shows the question
+        self._explain_table()
         box.border_subtitle = link_actions(("add", "+ Add"), ("remove", "- Remove"))
         owner = ["Organization"] if self._list.is_by_organization else []
         fields = self._list_columns((*self._list.path, 0))
@@ -116,6 +117,16 @@ class OrganizationsScreen(StepScreen):
             table.fill((str(number), self._make_cells(root)) for number, root in enumerate(roots))
             table.move_cursor(row=row)
         self.refresh_bindings()
+
+    def _explain_table(self) -> None:
+        if self._list == ORGANIZATIONS:
+            with_help(self.table, f"{explain_organizations(role_field(self.draft.platform))}\n\n{_HELP}")
+        else:
+            with_help(self.table, explain_term(self._list.path))
+        self._show_hint(self.focused)
+
+    def count_spare_lines(self) -> int:
+        return 6 if self._list == ORGANIZATIONS else 1
 
     def _list_columns(self, root: YamlPath) -> list[Field]:
         fields = questions.entry(self.draft, root).fields[1:]

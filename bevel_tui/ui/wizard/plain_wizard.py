@@ -24,14 +24,17 @@ from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import place
 from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.fields import Field
-from bevel_tui.network.wizard.labels import name_field
+from bevel_tui.network.wizard.labels import explain_organizations, explain_term, name_field
+from bevel_tui.network.wizard.loss_outlook import predict_losses
+from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.network.wizard.summary import summarize_section
 from bevel_tui.plan.forecast import Forecast
+from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import YamlPath, format_path
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.ui.typed_path import read_typed_path
-from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
+from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, OFFERED_SANDBOX_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views import review_facts
 from bevel_tui.views.plan_needs import draw_needs
 from bevel_tui.views.problems import format_error
@@ -171,6 +174,7 @@ class PlainWizard:
         self._sandbox = False
         #: The fields that have already been asked for, because two sections may share a field
         self._asked: set[YamlPath] = set()
+        self._explained: set[str] = set()
 
     def run(self) -> WizardOutcome:
         """Ask all questions and return the outcome."""
@@ -210,7 +214,7 @@ class PlainWizard:
         elif way == "sandbox":
             self._sandbox = True
             self.setup.kubeconfig = None
-            self.setup.record_simulated_contexts(SANDBOX_CONTEXTS)
+            self.setup.record_simulated_contexts(OFFERED_SANDBOX_CONTEXTS)
             self.setup.draft.pick(SANDBOX_CONTEXTS)
 
     def _ask_file(self, question: str, default: str, read: Callable[[Path], object]) -> Path:
@@ -260,12 +264,30 @@ class PlainWizard:
         self.ask.write_line(f"\nStep {number} of {len(questions.SECTIONS)}. {section.title}")
         if section.id == "clusters" and not (self._sandbox or self.setup.is_local):
             self._pick_clusters()
+        elif section.id == "clusters" and self._sandbox and not is_brief:
+            self._pick_simulated_clusters()
         if section.id == "organizations":
+            self.ask.write_line(explain_organizations(role_field(self.setup.draft.platform)))
             self._ask_organization_count()
         if is_brief:
             self._ask_fields(section, self._is_essential, is_brief=True)
+        else:
+            self._ask_all_fields(section)
+        if section.id == "organizations":
+            self._write_layout()
+        elif is_brief:
             self.ask.write_line(f"  {summarize_section(self.setup.draft, section.id)}")
-            return
+
+    def _write_layout(self) -> None:
+        """Print what the full-screen wizard draws: each organization's nodes, and what the loss of a cluster does."""
+        draft = self.setup.draft
+        for index, name in enumerate(draft.list_names("organizations")):
+            _, cluster, *nodes = (field for field in questions.organization(draft, index).fields if not field.advanced)
+            counts = ", ".join(f"{field.label.lower()}: {draft.show(field)}" for field in nodes)
+            self.ask.write_line(f"  {name} in {draft.show(cluster)} ({counts})")
+        self.ask.write_line(f"  {predict_losses(draft).sentence}")
+
+    def _ask_all_fields(self, section: questions.Section) -> None:
         self._ask_fields(section, lambda field: not field.advanced)
         advanced_fields = [field for field in section.list_fields(self.setup.draft) if field.advanced]
         if advanced_fields and self.ask.confirm(f"Change advanced settings ({len(advanced_fields)})?", False):
@@ -308,9 +330,10 @@ class PlainWizard:
         current_answer = draft.show(field)
         is_of_section = field.path == (section.id, "type")
         label = f"  {section.sentence if is_of_section else field.question or field.label}"
-        if field.help and field.kind == "choice" and not (field.question or is_of_section):
-            self.ask.write_line(f"  {field.help}")
-        if field.kind == "flag":
+        self._explain_field(field, is_of_section=is_of_section)
+        if field.path == ("platform", "type"):
+            draft.set(field.path, self._choose_ledger(label))
+        elif field.kind == "flag":
             draft.set(field.path, self.ask.confirm(f"{label}: {field.help}", current_answer == "yes"))
         elif field.kind == "choice":
             choices = self._list_field_choices(field)
@@ -320,6 +343,31 @@ class PlainWizard:
         else:
             hint = {"secret": " (env:NAME or file:/path)", "list": " (separated by commas)"}.get(field.kind, "")
             self.ask.text(f"{label}{hint}", current_answer, partial(self._store_answer, section, field, current_answer))
+
+    def _explain_field(self, field: Field, *, is_of_section: bool) -> None:
+        term = explain_term(field.path)
+        if term and term not in self._explained:
+            self._explained.add(term)
+            self.ask.write_line(f"  {term}")
+        elif field.help and field.kind == "choice" and not (field.question or is_of_section):
+            self.ask.write_line(f"  {field.help}")
+        if field.path == ("gateway", "type"):
+            for title, reason in platforms.list_unusable_gateways(self.setup.draft.platform).items():
+                self.ask.write_line(f"  Not available: {title}. {reason}.")
+
+    def _choose_ledger(self, question: str) -> str:
+        """Ask for the ledger. As in the full-screen wizard, the last entry unfolds into the other ledgers."""
+        current = self.setup.draft.platform
+        choices = [(name, f"{PLATFORMS[name].title}: {PLATFORMS[name].sentence}") for name in platforms.MAIN_PLATFORMS]
+        if current in platforms.MAIN_PLATFORMS:
+            others = (platforms.OTHER_PLATFORMS, ": ".join(platforms.OTHER_PLATFORMS_ENTRY[:2]))
+            answer = self.ask.choice(question, [*choices, others], current)
+            if answer != platforms.OTHER_PLATFORMS:
+                return answer
+        for heading, names in platforms.group_other_platforms().items():
+            for name in names:
+                choices.append((name, f"{PLATFORMS[name].title} ({heading.lower()}): {PLATFORMS[name].sentence}"))
+        return self.ask.choice(question, choices, current)
 
     def _store_answer(self, section: questions.Section, field: Field, current_answer: str, text: str) -> bool | str:
         """Store an answer and return True if it is valid, or an error message otherwise."""
@@ -333,14 +381,6 @@ class PlainWizard:
 
     def _list_field_choices(self, field: Field) -> list[Choice]:
         draft = self.setup.draft
-        if field.path == ("platform", "type"):
-            from bevel_tui.platforms.registry import PLATFORMS
-
-            return [
-                (name, f"{PLATFORMS[name].title} ({heading.lower()}): {PLATFORMS[name].sentence}")
-                for heading, names in platforms.group_platforms().items()
-                for name in names
-            ]
         if field.path == ("gateway", "type"):
             refused = platforms.refusals_by_gateway(draft.platform, len(draft.clusters))
             return [
@@ -358,6 +398,10 @@ class PlainWizard:
             raise BevelError(Code.KUBECONFIG, "No kubeconfig contexts were found.")
         picked = self.setup.draft.contexts
         choices = [(row.context, _describe_context(row), row.context in picked) for row in rows]
+        self.setup.draft.pick(self.ask.several("Which clusters?", choices))
+
+    def _pick_simulated_clusters(self) -> None:
+        choices = [(name, name, name in self.setup.draft.contexts) for name in OFFERED_SANDBOX_CONTEXTS]
         self.setup.draft.pick(self.ask.several("Which clusters?", choices))
 
     async def _survey_clusters(self) -> list[SurveyRow]:
@@ -444,6 +488,7 @@ class PlainWizard:
             needs = draw_needs(forecast.plan, review_facts.measure_clusters(forecast), canvas, simulated=simulated)
             heading = wrap(canvas, f"{forecast.network.name}: {review_facts.describe_size(forecast)}")
             warnings = review_facts.list_warnings(draft, forecast, simulated=simulated, is_surveying=False)
+            lines += review_facts.draw_commitments(draft, forecast, canvas)
             lines = [*needs, (), *heading, *lines, *review_facts.draw_warnings(forecast, warnings, canvas), ()]
         self.ask.write_line("\n".join(map(strip_styles, lines)))
 

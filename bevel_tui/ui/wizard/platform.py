@@ -1,4 +1,4 @@
-"""The wizard's Ledger step, which lists the platforms grouped by how well they have been tested."""
+"""The wizard's Ledger step, which lists Besu and Fabric, and one entry that unfolds into the other ledgers."""
 
 from __future__ import annotations
 
@@ -7,18 +7,28 @@ from textual.content import Content
 from textual.widgets import Static
 
 from bevel_tui.network.wizard import choices
-from bevel_tui.network.wizard.labels import Label
+from bevel_tui.network.wizard.labels import Label, explain_term
 from bevel_tui.network.wizard.summary import describe_version_status
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.card import Card
-from bevel_tui.ui.widgets.choice import Choice, ListedChoice
+from bevel_tui.ui.widgets.choice import ListedChoice
 from bevel_tui.ui.widgets.form import CHOICE_HELP, Form
 from bevel_tui.ui.widgets.options import FactList
 from bevel_tui.ui.wizard.step import StepScreen
 
 _TYPE: YamlPath = ("platform", "type")
+
+
+def _describe_ledger(name: str) -> Label:
+    if name == choices.OTHER_PLATFORMS:
+        return Label(f"{choices.OTHER_PLATFORMS_ENTRY.title}…", choices.OTHER_PLATFORMS_ENTRY.sentence)
+    return Label(PLATFORMS[name].title, PLATFORMS[name].purpose or PLATFORMS[name].sentence)
+
+
+def _list_other_ledgers() -> list[str]:
+    return [name for names in choices.group_other_platforms().values() for name in names]
 
 
 class PlatformScreen(StepScreen):
@@ -27,23 +37,41 @@ class PlatformScreen(StepScreen):
     section_id = "platform"
 
     def content(self) -> ComposeResult:
-        groups = choices.group_platforms()
+        is_folded = self.draft.platform in choices.MAIN_PLATFORMS
+        others = [choices.OTHER_PLATFORMS] if is_folded else _list_other_ledgers()
         ledgers = ListedChoice(
-            [name for names in groups.values() for name in names],
+            [*choices.MAIN_PLATFORMS, *others],
             self.draft.platform,
-            describe=lambda name: Label(PLATFORMS[name].title, PLATFORMS[name].purpose or PLATFORMS[name].sentence),
-            headings={names[0]: heading for heading, names in groups.items() if names},
+            describe=_describe_ledger,
+            headings={names[0]: heading for heading, names in choices.group_other_platforms().items() if names},
             id="platforms",
         )
+        with_help(ledgers, explain_term(_TYPE))
         yield Card(self.section.sentence, ledgers, Static(id="about"), id="main-question")
         yield Form(self.draft, self.section.groups(self.draft), skip=(_TYPE,))
 
     def on_mount(self) -> None:
         self.focus_question("#platforms", _TYPE)
 
-    async def on_choice_changed(self, event: Choice.Changed) -> None:
-        self.draft.set(_TYPE, event.value)
+    @property
+    def _ledgers(self) -> ListedChoice:
+        return self.query_one("#platforms", ListedChoice)
+
+    def count_spare_lines(self) -> int:
+        return 6 if choices.OTHER_PLATFORMS in self._ledgers.choices else 0
+
+    async def on_choice_changed(self, event: ListedChoice.Changed) -> None:
+        self.answer_main_question(str(event.value))
         await self.answered(_TYPE)
+
+    def answer_main_question(self, value: str) -> bool:
+        if value != choices.OTHER_PLATFORMS:
+            self.draft.set(_TYPE, value)
+            return True
+        others = _list_other_ledgers()
+        self._ledgers.show(self.draft.platform)
+        self._ledgers.replace_choices([*choices.MAIN_PLATFORMS, *others], others[0])
+        return False
 
     def show_answers(self) -> None:
         """Describe the selected ledger and show whether its version has been tested."""
@@ -59,4 +87,4 @@ class PlatformScreen(StepScreen):
         about = self.query_one("#about", Static)
         about.update(facts)
         about.display = bool(facts.text)
-        with_help(self.query_one("#platforms"), f"{CHOICE_HELP}\n\n{record.title} needs {record.needs}.")
+        with_help(self._ledgers, f"{explain_term(_TYPE)}{CHOICE_HELP}\n\n{record.title} needs {record.needs}.")

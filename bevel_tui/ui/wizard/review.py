@@ -372,7 +372,7 @@ class ReviewScreen(StepScreen):
         warnings = review_facts.draw_warnings(forecast, self._list_warnings(forecast), canvas)
         footprints = review_facts.measure_clusters(forecast)
         needs = draw_needs(forecast.plan, footprints, canvas, simulated=self.setup.is_simulated)
-        return join_lines([*warnings, (), *needs])
+        return join_lines([*warnings, *review_facts.draw_commitments(self.draft, forecast, canvas), (), *needs])
 
     def _list_warnings(self, forecast: Forecast) -> list[str]:
         return review_facts.list_warnings(self.draft, forecast, simulated=self.setup.is_simulated)

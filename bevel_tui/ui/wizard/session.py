@@ -61,6 +61,8 @@ class Hooks(NamedTuple):
 
 #: The contexts of a new network's simulated clusters
 SANDBOX_CONTEXTS = ("bevel-east", "bevel-west")
+#: The third cluster is not preselected. It lets the user try a network that survives the loss of a cluster.
+OFFERED_SANDBOX_CONTEXTS = (*SANDBOX_CONTEXTS, "bevel-north")
 #: The contexts used in the preset for local clusters that the deployment creates
 LOCAL_CONTEXTS = ("local-east", "local-west")
 
@@ -120,7 +122,7 @@ class Setup:
     #: Contexts that are in the preset but not in any kubeconfig
     _unknown: set[str] = field(default_factory=set)
     _inactive_clusters: _KnownClusters = field(default_factory=lambda: _KnownClusters(None, {}, {}))
-    _sandbox_contexts: tuple[str, ...] = SANDBOX_CONTEXTS
+    _sandbox_contexts: tuple[str, ...] = OFFERED_SANDBOX_CONTEXTS
     #: The contexts that were selected in each source when the user switched away from it
     _selections: dict[Source, tuple[str, ...]] = field(default_factory=dict)
     #: The exported answers before the user changed anything. No draft is stored while the answers still match.
@@ -198,7 +200,8 @@ class Setup:
         previous_source = self.source
         contexts = contexts or self._selections.get(source, ())
         if source == "simulated":
-            contexts = contexts or self._sandbox_contexts
+            is_usual = self._sandbox_contexts == OFFERED_SANDBOX_CONTEXTS
+            contexts = contexts or (SANDBOX_CONTEXTS if is_usual else self._sandbox_contexts)
             await self.simulate(contexts)
         else:
             self.use_sandbox(False)

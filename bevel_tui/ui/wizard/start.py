@@ -82,7 +82,7 @@ _ENTRIES = {
 #: The key and label of each import option
 _IMPORTS = {
     "open": ("p", "Your own preset or an example"),
-    "import": ("n", "A Bevel network.yaml"),
+    "import": ("y", "A Bevel network.yaml"),
     "restore": ("b", "A backup"),
     "adopt": ("r", "A running network from Helm, Flux or Ansible"),
 }

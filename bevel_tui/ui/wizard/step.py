@@ -20,6 +20,7 @@ from bevel_tui.network.wizard.answers import Draft, place
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.ui.widgets.choice import ListedChoice
 from bevel_tui.ui.widgets.form import Form, More
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.preview import MIN_WIDTH_FOR_SIDE_PREVIEW, NetworkPreview
@@ -97,13 +98,15 @@ class StepScreen(BaseScreen):
     """
 
     section_id: ClassVar[str] = ""
+    #: What the header says after the step's number
+    remark: ClassVar[str] = ""
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", id="wizard.next", tooltip="Go to the next step"),
+        Binding("ctrl+r", "review", "Review", id="wizard.review", tooltip="Skip to the review"),
         # Priority overrides Ctrl+E (end of line) in text fields, where the End key still works.
         Binding(
             "ctrl+e", "more", "Advanced", id="wizard.more", tooltip="Show or hide advanced settings", priority=True
         ),
-        Binding("ctrl+r", "review", "Review", id="wizard.review", tooltip="Skip to the review"),
         Binding("ctrl+s", "save", "Save", id="wizard.save", tooltip="Save the answers as a preset"),
     ]
 
@@ -149,7 +152,11 @@ class StepScreen(BaseScreen):
                 yield StepButton("‹ Back", "back")
                 yield Static(id="between-buttons")
                 yield StepButton("Save as a preset", "save")
-                yield StepButton(self._name_next_step(), "next")
+                yield from self.make_forward_buttons()
+
+    def make_forward_buttons(self) -> ComposeResult:
+        """Yield the buttons that lead to a later step."""
+        yield StepButton(self._name_next_step(), "next")
 
     def _name_next_step(self) -> str:
         following = questions.SECTIONS[self._position + 1 :]
@@ -162,7 +169,8 @@ class StepScreen(BaseScreen):
         yield from ()
 
     def on_mount(self) -> None:
-        self.header.crumbs = (f"step {self._position + 1} of {len(questions.SECTIONS)}",)
+        progress = f"step {self._position + 1} of {len(questions.SECTIONS)}"
+        self.header.crumbs = (f"{progress}, {self.remark}" if self.remark and not self.editing else progress,)
         self.show_answers()
 
     def on_unmount(self) -> None:
@@ -212,9 +220,16 @@ class StepScreen(BaseScreen):
         return len(error.path) > 2 and error.code != "missing" and self.draft.find_answer(error.path) is not None
 
     @on(events.Resize)
+    @on(Form.AdvancedToggled)
     def _draw_network(self) -> None:
         self.set_class(self.app.size.width >= MIN_WIDTH_FOR_SIDE_PREVIEW, "-beside")
-        self.query_one(NetworkPreview).show_network(self.describe_network())
+        is_expanded = any(form.is_expanded for form in self.query(Form))
+        spare_lines = min(1, self.count_spare_lines()) if is_expanded else self.count_spare_lines()
+        self.query_one(NetworkPreview).show_network(self.describe_network(), spare_lines)
+
+    def count_spare_lines(self) -> int:
+        """Return how many lines the questions leave for the preview on a terminal of 24 lines."""
+        return 0
 
     def describe_network(self) -> Drawing:
         """Return the drawing for the preview."""
@@ -292,15 +307,45 @@ class StepScreen(BaseScreen):
             return ""
         return own_errors[0].message
 
+    def answer_main_question(self, value: str) -> bool:
+        """Store the answer to the list above the form. Return False if `value` only opens further options."""
+        raise NotImplementedError
+
+    def _take_highlighted(self) -> Literal["unchanged", "answered", "unfolded"]:
+        """Store the option under the cursor as the answer, if a list of options has the focus."""
+        if any(form.take_highlighted() for form in self.query(Form)):
+            return "answered"
+        choice = self.focused
+        if not isinstance(choice, ListedChoice) or (value := choice.take_highlighted()) is None:
+            return "unchanged"
+        self.call_later(self.answered, ())
+        return "answered" if self.answer_main_question(value) else "unfolded"
+
     def action_next(self) -> None:
         """Go to the next step if this one has no errors, or return to the review if it was opened from there."""
+        self.complete(questions.SECTIONS[self._position + 1].id)
+
+    def complete(self, section_id: str) -> None:
+        """Take the highlighted answer, and visit another step unless this one has errors."""
+        outcome = self._take_highlighted()
+        if outcome == "answered" and questions.errors_of(self.section, self.draft):
+            self.call_later(self._ask_new_questions, section_id)
+        elif outcome != "unfolded":
+            self._leave_if_valid(section_id)
+
+    async def _ask_new_questions(self, section_id: str) -> None:
+        """Show the fields that the last answer has added, so that an error can appear at its field."""
+        await self.answered(())
+        self._leave_if_valid(section_id)
+
+    def _leave_if_valid(self, section_id: str) -> None:
         message = self.find_error()
         if message:
             self.notify(message, title="Incomplete", severity="error", timeout=6)
         if message is not None:
             return
         self.app.clear_notifications()
-        self.visit(questions.SECTIONS[self._position + 1].id)
+        self.visit(section_id)
 
     def visit(self, section_id: str) -> None:
         """Go to the given step. If the current step was opened from the review, return to the review instead."""
@@ -349,6 +394,8 @@ class StepScreen(BaseScreen):
 
     def action_review(self) -> None:
         """Go to the review step, which lists any errors and links back to them."""
+        if self._take_highlighted() == "unfolded":
+            return
         if self.editing:
             self.dismiss()
         else:
@@ -357,6 +404,22 @@ class StepScreen(BaseScreen):
     def action_save(self, after: Callable[[], None] | None = None) -> None:
         """Save the preset, then call `after`."""
         PresetSaver(self.app, self.setup, after, on_change=partial(self.call_later, self.answered, ())).save()
+
+
+class ShortcutStepScreen(StepScreen):
+    """A step after which every question has a proposal, so it prominently offers to skip to the review."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("ctrl+r", "skip", "Skip to review", id="wizard.review", tooltip="Accept the remaining proposals"),
+    ]
+
+    def make_forward_buttons(self) -> ComposeResult:
+        if not self.editing:
+            yield StepButton("Skip to review »", "skip")
+        yield from super().make_forward_buttons()
+
+    def action_skip(self) -> None:
+        self.complete("review")
 
 
 def create_step_screen(

@@ -19,7 +19,7 @@ def test_only_what_rules_refuse_is_refused() -> None:
 
 
 def test_every_platform_and_gateway_is_told_of() -> None:
-    assert [len(names) for names in platforms.group_platforms().values()] == [5, 2]
+    assert [len(names) for names in platforms.group_other_platforms().values()] == [3, 2]
     for about in (*PLATFORMS.values(), *platforms.GATEWAYS.values()):
         assert about.title and about.sentence
 
