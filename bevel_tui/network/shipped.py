@@ -19,11 +19,11 @@ _MARK = "# for new networks"
 
 
 class PresetGroups(NamedTuple):
-    """The groups in shipped.toml. Each maps a preset's name to its summary."""
+    """The groups in shipped.toml. The first two map a preset's name to its summary."""
 
     recommended: dict[str, str]
     specialized: dict[str, str]
-    superseded: dict[str, str]
+    superseded: list[str]
 
 
 def read_groups() -> PresetGroups:

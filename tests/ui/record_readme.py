@@ -77,8 +77,7 @@ async def answer_wizard(user: Recorder) -> None:
     await user.show(2.5, "HAProxy Ingress", after="ctrl+n")
     user.caption = "3/6  Review the network, and save it as a preset"
     await user.show(1.5, "Orderers", after="ctrl+n")
-    await user.presses("ctrl+n")
-    await user.presses("ctrl+n")
+    await user.presses("ctrl+r")
     await user.until(lambda: "Checking the clusters" not in picture(user.app), "the end of the checks")
     await user.show(3, "Ready to deploy")
     await user.show(1.5, "Save the preset", after="ctrl+n")

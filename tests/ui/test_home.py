@@ -121,7 +121,7 @@ async def test_an_empty_list_of_contexts_has_no_count(monkeypatch, tmp_path):
     app, _ = wizard(monkeypatch, tmp_path, [], hooks=Hooks(deploy=Deployed()))
     async with running(app, (80, 24)) as pilot:
         await press(pilot, "enter")
-        assert "2 of 3 selected" in picture(app)
+        assert "2 of 2 selected" in picture(app)
         await press(pilot, "up", "left")
         assert "No clusters were found." in picture(app) and "selected" not in picture(app)
 

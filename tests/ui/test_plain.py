@@ -204,3 +204,25 @@ def test_choices_have_numbers_and_answers_are_typed(monkeypatch, capsys) -> None
 def test_the_end_of_input_leaves(monkeypatch, capsys) -> None:
     with pytest.raises(KeyboardInterrupt):
         typed(monkeypatch, capsys, "").text("Name", "a", lambda _: True)
+
+
+@pytest.mark.parametrize("ledger", ["fabric", "besu"])
+def test_three_clusters_get_the_nodes_of_the_shipped_preset(setup: Setup, ledger: str) -> None:
+    person = Person(
+        ("want to do?", "sandbox"),
+        ("Which ledger", ledger),
+        ("next?", "clusters"),
+        ("Which clusters", ["bevel-east", "bevel-west", "bevel-north"]),
+        ("next?", "save"),
+    )
+    outcome = plain.run(setup, person, sandbox=True)
+    assert load.load(str(outcome.path)).organizations == load.load(f"{ledger}-three-clusters").organizations
+
+
+def test_older_ledgers_are_behind_one_entry(setup: Setup) -> None:
+    person = Person(
+        ("want to do?", "sandbox"), ("Which ledger", "other"), ("Which ledger", "corda"), ("next?", "leave")
+    )
+    plain.run(setup, person, sandbox=True)
+    assert setup.draft.platform == "corda"
+    assert "  Not available: HAProxy Ingress. Has no routes for R3 Corda." in person.heard

@@ -576,3 +576,45 @@ async def test_entering_a_genesis_asks_for_enodes_instead_of_a_consensus(monkeyp
         shows(pilot, "External nodes")
         settings = setup.draft.document()["platform"]
         assert (settings["genesis"], "block_period" in settings) == ("g.json", False)
+
+
+THREE_CLUSTERS = [ready(f"kind-{name}", simulated=True) for name in ("east", "west", "north")]
+
+
+@pytest.mark.parametrize("size", [(80, 24), pytest.param((140, 40), marks=pytest.mark.repeated)])
+async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, tmp_path, size) -> None:
+    app, _setup = wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
+    async with running(app, size) as pilot:
+
+        async def read_signs() -> str:
+            await settle(pilot)
+            return "".join(text[0] for text in picture(app).split("if lost: ")[1:])
+
+        await two_clusters(pilot)
+        assert await read_signs() == "✗✗"
+        await press(pilot, "down", "space")
+        assert await read_signs() == "✓✓✓"
+        await press(pilot, "ctrl+n", "down", "ctrl+n", "ctrl+n", "enter", "tab", "tab", "3")
+        assert await read_signs() == "✗✓✓"
+        shows(pilot, "Losing east stops the ledger.")
+        await press(pilot, "backspace", "ctrl+r")
+        await settle(pilot)
+        shows(pilot, "✓ The ledger survives the loss of any one cluster.", "which organizations have orderers")
+
+
+async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) -> None:
+    app, setup = wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
+    async with running(app, (80, 24)) as pilot:
+        await two_clusters(pilot)
+        await press(pilot, "ctrl+n", "down", "down", "ctrl+n")
+        assert (here(pilot), setup.draft.platform) == ("platform", "besu")  # "Other ledgers" only unfolds
+        await press(pilot, "ctrl+n")
+        assert (here(pilot), setup.draft.platform) == ("gateway", "quorum")
+        await press(pilot, "tab", "tab", "tab", "tab", "up", "up", "ctrl+n")
+        await settle(pilot)
+        assert (here(pilot), app.focused.id) == ("gateway", "field-exposure-source-ranges")
+        await type_text(pilot, "203.0.113.0/24")
+        app.screen.query_one("#gateways").focus()
+        await settle(pilot)
+        await press(pilot, "down", "ctrl+r")
+        assert (here(pilot), setup.draft.gateway) == ("review", "ambassador")

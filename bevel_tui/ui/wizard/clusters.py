@@ -134,6 +134,8 @@ class ClustersScreen(StepScreen):
         self.set_focus(self.table)
 
     def count_spare_lines(self) -> int:
+        if not self.draft.clusters:
+            return 0
         return 6 if len(self.setup.rows) <= _FEW_CONTEXTS else 1
 
     def _load_contexts(self) -> None:

@@ -344,6 +344,7 @@ class SettingsScreen(BaseScreen):
         self._show_answers()
 
     def action_next(self) -> None:
+        self.query_one(Form).take_highlighted()
         self.set_focus(self.table)
         self.app.push_screen(create_step_screen("review", self.setup))
 

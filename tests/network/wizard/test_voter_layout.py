@@ -6,11 +6,19 @@ import json
 
 import pytest
 
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.fatal_losses import find_critical_clusters
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import load
 from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.network.wizard.loss_outlook import predict_losses
+from bevel_tui.network.wizard.questions import SECTIONS
+from bevel_tui.network.wizard.settings import find_lock
+from bevel_tui.network.wizard.summary import list_permanent_choices
+from bevel_tui.platforms.registry import PLATFORMS
+from tests.platforms.besu_partners import make_file
 
 CONTEXTS = [f"bevel-{name}" for name in ("east", "west", "north", "south", "oslo", "lima", "pune", "kobe")]
 CHAINCODE = {"name": "assets", "version": "1", "external": {"image": "registry.example/assets:1"}}
@@ -141,3 +149,71 @@ def test_organization_that_joins_an_existing_fabric_network_gets_no_orderers():
     draft.pick(CONTEXTS[:3])
     tables.add_entry(draft, tables.ORGANIZATIONS)
     assert count_voters(draft) == [3, 0, 0]
+
+
+def test_added_cluster_gets_an_organization_after_another_was_renamed():
+    draft = propose("fabric", 2)
+    assert count_voters(draft) == [3, 0]
+    draft.set(("organizations", 0, "name"), "mint")
+    draft.pick(CONTEXTS[:3])
+    assert (draft.list_names("organizations")[0], count_voters(draft)) == ("mint", [1, 1, 1])
+
+
+def test_organization_added_before_its_cluster_gets_its_share():
+    draft = propose("fabric", 2)
+    tables.add_entry(draft, tables.ORGANIZATIONS)
+    assert count_voters(draft) == [3, 0, 0]
+    draft.pick(CONTEXTS[:3])
+    assert count_voters(draft) == [1, 1, 1]
+    assert not list_stopped(draft)
+
+
+@pytest.mark.parametrize("platform", PLATFORMS)
+def test_losses_are_known_before_the_domains_are(platform):
+    draft = propose(platform, 3)
+    with_domains = predict_losses(draft)
+    draft.set(("clusters", 0, "domain"), None)
+    assert predict_losses(draft) == with_domains
+    assert with_domains.state == ("ok" if platform in ("besu", "fabric") else "warning")
+
+
+def test_loss_of_one_channel_is_not_called_a_stopped_ledger():
+    draft = propose("fabric", 3)
+    draft.set(("platform", "channels"), [{"name": "everyone"}, {"name": "own", "participants": ["carrier"]}])
+    outlook = predict_losses(draft)
+    assert outlook.sentence == "Losing west stops some transactions."
+    assert outlook.clusters == {"east": "ok", "west": "warning", "north": "ok"}
+
+
+def test_invalid_count_gets_no_check_mark():
+    draft = propose("besu", 3)
+    assert predict_losses(draft).state == "ok"
+    draft.set(("organizations", 0, "besu", "validators"), "many")
+    assert set(predict_losses(draft).clusters.values()) == {"unknown"}
+
+
+def test_joined_chain_gets_no_validators_and_no_check_mark(tmp_path):
+    (tmp_path / "genesis.json").write_text(make_file().text)
+    draft = propose("besu", 3)
+    draft.set(("platform", "genesis"), str(tmp_path / "genesis.json"))
+    assert count_voters(draft) == [0, 0, 0]
+    assert set(predict_losses(draft).clusters.values()) == {"unknown"}
+
+
+@pytest.mark.parametrize(
+    ("platform", "setting"), [("fabric", "state_database"), ("besu", "chain_id"), ("besu", "consensus")]
+)
+def test_editor_locks_the_settings_that_the_review_calls_permanent(platform, setting):
+    draft = propose(platform, 3)
+    assert ("platform", setting) in list_permanent_choices(draft)
+    running = Draft.of(draft.evaluate().network)
+    (field,) = (field for field in SECTIONS[1].list_fields(running) if field.path[-1] == setting)
+    assert find_lock(running, field)
+
+
+def test_ordering_organizations_are_permanent():
+    draft = propose("fabric", 4)
+    assert ("organizations", 0, "fabric", "orderers") in list_permanent_choices(draft)
+    recorded_state = RecordedState.of(draft.evaluate().network)
+    draft.set(("organizations", 3, "fabric", "orderers"), 2)
+    assert "found" in {effect.kind for effect in list_effects(recorded_state, draft.evaluate().network)}
