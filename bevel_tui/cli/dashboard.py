@@ -114,7 +114,7 @@ def build_screen(
     from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
-    from bevel_tui.views.effects import list_effect_lines
+    from bevel_tui.views.change_list import list_preview_lines
 
     if setup is None:
         setup = create_setup(kubeconfig, preset, rehearsal=rehearsal)
@@ -137,7 +137,7 @@ def build_screen(
             return ["None of the reachable clusters stores the preset, so there is nothing to deploy."]
         result = await api.preview(deployed, make_options(journal=False))
         shown[name] = result.shown
-        return list_effect_lines(result) if result.changes else ["No release would change."]
+        return list_preview_lines(name, result)
 
     def watch(network: Network) -> DashboardScreen:
         new_watching = api.watch([network], kubeconfig=kubeconfig, probe=probe)

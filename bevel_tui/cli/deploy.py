@@ -29,7 +29,6 @@ from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.views.confirmation_text import size
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -103,7 +102,7 @@ async def _run_deployment(preset: str, options: DeployArguments, given_options: 
     if options.needs_consent:
         plan = api.plan(network)
         run_options = await confirm_effects(
-            f"Deploy network {network.name}: {size(plan)} to {describe_contexts(network)}?",
+            f"Deploy network {network.name} to {describe_contexts(network)}?",
             network,
             run_options,
             notes=plan.notes,

@@ -70,12 +70,22 @@ def _print_changes(network: Network, run_options: api.RunOptions, output: str, *
     if output == "mermaid":
         raise BevelError(Code.USAGE, "--diff does not support Mermaid output. Use -o text, wide or json.")
     preview = print_preview(network, run_options, as_json=output == "json", wide=output == "wide")
+    if output != "json" and preview.changes and not (preview.is_refused or preview.refusal):
+        _suggest_deployment(run_options)
     sys.stdout.flush()
     if output != "json":
         for note in preview.notes:
             print_text(f"note: {note}", err=True)
         _warn_about_exposure(network, run_options.kubeconfig)
     return decide_plan_exit_code(preview.changes, preview.refusal, exit_code=exit_code)
+
+
+def _suggest_deployment(run_options: api.RunOptions) -> None:
+    has_charts = run_options.charts or run_options.gateway_charts
+    if has_charts or run_options.allow_destructive or run_options.forget_clusters or run_options.corrections:
+        print_text("To apply, run `deploy` with the same preset and options.")
+    else:
+        TextStream(sys.stdout).write_unwrapped("To apply: bevel-tui deploy --preset FILE")
 
 
 def _warn_about_exposure(network: Network, kubeconfig: str | None) -> None:

@@ -69,12 +69,12 @@ def list_node_effects(
     for node in sorted(changed, key=lambda node: list(_VERBS).index(node.action)):
         groups.setdefault((node.action, node.role), []).append(node)
     for (action, role), group in groups.items():
-        sentence = f"{_format_nodes(group)} {_describe_action(action, group, lanes)}"
-        result = f"{_format_nodes(group)} {_choose_verb(action, group, *_PAST_VERBS[action])}"
+        sentence = f"{format_nodes(group)} {_describe_action(action, group, lanes)}"
+        result = f"{format_nodes(group)} {_choose_verb(action, group, *_PAST_VERBS[action])}"
         yield replace(
             make_effect(f"nodes-{action.removeprefix('may-')}", role, sentence, result=result),
             objects=tuple(workload for node in group for workload in node.workloads),
-            is_loss=action == "remove" and _has_data(group),
+            is_loss=action == "remove" and has_data(group),
         )
     nodes_by_change: dict[tuple[ImageChange, bool], list[NodeChange]] = {}
     for node in nodes:
@@ -93,11 +93,12 @@ def _describe_action(action: NodeAction, nodes: Sequence[NodeChange], lanes: Seq
 def _choose_verb(action: NodeAction, nodes: Sequence[NodeChange], singular: str, plural: str) -> str:
     verb = singular if len(nodes) == 1 else plural
     # mention a loss if any node has data, but promise data only if all nodes have it
-    has_data = _has_data(nodes) if action == "remove" else all(_has_data([node]) for node in nodes)
-    return verb if has_data else verb.partition(" with ")[0]
+    names_data = has_data(nodes) if action == "remove" else all(has_data([node]) for node in nodes)
+    return verb if names_data else verb.partition(" with ")[0]
 
 
-def _has_data(nodes: Iterable[NodeChange]) -> bool:
+def has_data(nodes: Iterable[NodeChange]) -> bool:
+    """Return whether any of the nodes may have written to a volume."""
     return any(node.opened or node.possible for node in nodes)
 
 
@@ -136,7 +137,7 @@ def _describe_image_change(
     change: ImageChange, nodes: Sequence[NodeChange], *, is_certain: bool, joins_chain: bool
 ) -> Effect:
     program = change.program
-    node_names = _format_nodes(nodes)
+    node_names = format_nodes(nodes)
     if change.is_downgrade and change.conversion:
         if change.is_unknown:
             history = f"{change.old}, which may be newer, {'has' if is_certain else 'may have'} run with this data"
@@ -171,13 +172,19 @@ def _describe_image_change(
     return make_effect("upgrade", program, f"the deployment changes {versions}", result=result)
 
 
-def _format_nodes(nodes: Iterable[NodeChange]) -> str:
+def format_nodes(nodes: Iterable[NodeChange]) -> str:
     """Return a phrase such as ``alpha/validator-1``, ``4 validators of alpha`` or ``6 nodes of 4 organizations``."""
     first, *others = group = list(nodes)
     if not others:
         return f"{first.organization}/{first.name}"
     role = first.role if all(node.role == first.role for node in others) else "node"
-    noun = _ROLE_NAMES.get(role, role.replace("-", " "))
     owners = sorted({node.organization for node in group})
+    owner_names = join_names(owners) if len(owners) <= 3 else f"{len(owners)} organizations"
+    return f"{count_nodes(len(group), role)} of {owner_names}"
+
+
+def count_nodes(count: int, role: str) -> str:
+    """Return a phrase such as ``1 CA`` or ``2 notaries``."""
+    noun = _ROLE_NAMES.get(role, role.replace("-", " "))
     plural = f"{noun[:-1]}ies" if noun.endswith("y") else f"{noun}s"
-    return f"{len(group)} {plural} of {join_names(owners) if len(owners) <= 3 else f'{len(owners)} organizations'}"
+    return f"{count} {noun if count == 1 else plural}"

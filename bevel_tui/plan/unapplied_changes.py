@@ -90,8 +90,8 @@ def _compare_plans(
 ) -> Iterator[Effect]:
     if not changes:
         return
-    former_steps = _plan_steps(planner, recorded_state, recorded_state.deployed)
-    steps = _plan_steps(planner, recorded_state, wanted)
+    former_steps = plan_steps(planner, recorded_state, recorded_state.deployed)
+    steps = plan_steps(planner, recorded_state, wanted)
     if former_steps is None or steps is None:
         return
     running = _select_running(steps, former_steps, moved)
@@ -99,7 +99,7 @@ def _compare_plans(
     for change in changes:
         if not (may_lose or _is_read_once(change)) or _is_initial_value(recorded_state, wanted, change):
             continue
-        undone = _plan_steps(planner, recorded_state, undo_change(wanted, change))
+        undone = plan_steps(planner, recorded_state, undo_change(wanted, change))
         if undone is None:
             continue
         if _is_read_once(change):
@@ -115,7 +115,7 @@ def _select_running(steps: Steps, former_steps: Steps, moved: set[str]) -> list[
 
 
 def _select_affected(steps: Iterable[Step], without_change: Steps) -> list[Step]:
-    return [step for step in steps if step.id in without_change and _has_changed(without_change[step.id], step)]
+    return [step for step in steps if step.id in without_change and has_changed(without_change[step.id], step)]
 
 
 def _is_read_once(change: ChangedField) -> bool:
@@ -137,7 +137,7 @@ def _report_ignored(change: ChangedField, affected: Sequence[Step], undone: Step
         yield _make_effect(change, reason, "risk" if change.path[0] in _LEDGER_SECTIONS else "warning")
 
 
-def _plan_steps(planner: _Planner, recorded_state: PermanentFacts, network: Network | None) -> Steps | None:
+def plan_steps(planner: _Planner, recorded_state: PermanentFacts, network: Network | None) -> Steps | None:
     """Return the planned steps by ID, or None if the network cannot be planned."""
     if network is None or any(map(rules.is_refusal, rules.problems(network))):
         return None
@@ -147,7 +147,8 @@ def _plan_steps(planner: _Planner, recorded_state: PermanentFacts, network: Netw
         return None
 
 
-def _has_changed(previous: Step, step: Step) -> bool:
+def has_changed(previous: Step, step: Step) -> bool:
+    """Return whether two plans for a step differ in more than what it waits for."""
     if isinstance(previous, ReleaseStep) and isinstance(step, ReleaseStep):
         return (previous.values, previous.patches) != (step.values, step.patches)
     return replace(previous, needs=step.needs, waits=step.waits) != step

@@ -11,6 +11,7 @@ from typing import Annotated, Literal
 
 from pydantic import BaseModel, ConfigDict, Field, TypeAdapter
 
+from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.open_items import OpenItem
@@ -70,6 +71,16 @@ class RunStarted(Event):
     steps: tuple[PlannedStep, ...] = ()
     critical_path: tuple[str, ...] = ()
     keeps_data: bool = False
+
+
+class ChangesPlanned(Event):
+    """Lists what a deployment is about to change, as `plan --diff` does. It is not sent if there is nothing to change.
+
+    A change has happened once all its `steps` have succeeded or, if it has none, once the run has.
+    """
+
+    type: Literal["changes-planned"] = "changes-planned"
+    rows: tuple[ChangeRow, ...]
 
 
 class StepStarted(Event):
@@ -388,6 +399,7 @@ class RunFinished(Event):
 
 AnyEvent = Annotated[
     RunStarted
+    | ChangesPlanned
     | StepStarted
     | StepWaiting
     | StepFinished

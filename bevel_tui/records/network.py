@@ -50,6 +50,12 @@ class PlatformSettings(Model):
 
     #: the settings that do not apply if `joins_chain` is true
     unused_when_joining: ClassVar[tuple[str, ...]] = ()
+    #: the paths of the sections whose values the ledger keeps when a later preset omits them
+    kept_if_omitted: ClassVar[tuple[str, ...]] = ()
+
+    def with_implicit_entries(self) -> PlatformSettings:
+        """Return the settings with the list entries that the ledger creates if the preset has none."""
+        return self
 
     @property
     def joins_chain(self) -> bool:

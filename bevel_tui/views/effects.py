@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.views.state_labels import plural
 
 if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Preview
@@ -15,15 +15,20 @@ if TYPE_CHECKING:
 _SIGNS = ("✗", "-", "!", "•")
 
 
+def rank_effects(effects: Iterable[Effect]) -> list[tuple[str, str]]:
+    """Return a (symbol, sentence) pair for each effect, most severe first."""
+    rows = [(_choose_sign(effect), str(effect)) for effect in effects]
+    return sorted(rows, key=lambda row: _SIGNS.index(row[0]))
+
+
 def list_effect_rows(preview: Preview) -> list[tuple[str, str]]:
-    """Return a (symbol, sentence) pair for each effect. If there are no effects, a row explains that instead."""
-    rows = [(_choose_sign(effect), str(effect)) for effect in preview.effects]
-    rows.sort(key=lambda row: _SIGNS.index(row[0]))
+    """Return the ranked effects of a single edit. If nothing would change or restart, a row says so."""
     if not preview.changes:
         return [*(("!", warning) for warning in describe_unready_nodes(preview)), ("•", "nothing would change")]
-    if not any(effect.code.startswith("nodes-") for effect in preview.effects):
-        steps = sum(change.group != "refuse" for change in preview.changes)
-        rows += [("•", f"no nodes restart; the run makes {plural(steps, 'change')} to other objects")] if steps else []
+    rows = rank_effects(preview.effects)
+    has_steps = any(change.group != "refuse" for change in preview.changes)
+    if has_steps and not any(effect.code.startswith("nodes-") for effect in preview.effects):
+        rows.append(("•", "no nodes restart"))
     return rows
 
 
@@ -35,11 +40,6 @@ def describe_unready_nodes(preview: Preview) -> list[str]:
     return [
         f"{join_names(preview.unready_nodes, most=3)} {verb} not ready; deploy restarts failing pods and waits for them"
     ]
-
-
-def list_effect_lines(preview: Preview) -> list[str]:
-    """Return the rows of `list_effect_rows` as lines of text."""
-    return [f"{sign} {sentence}" for sign, sentence in list_effect_rows(preview)]
 
 
 def format_effect(effect: Effect) -> str:

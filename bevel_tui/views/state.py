@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from bevel_tui.records import events
+from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.records.findings import Finding
@@ -61,6 +62,8 @@ class RunView:
     finished: events.RunFinished | None = None
     #: whether `destroy` only stops the network
     keeps_data: bool = False
+    #: what a deployment set out to change
+    changes: tuple[ChangeRow, ...] = field(default=(), kw_only=True)
     #: the number of steps for each (cluster, label), and the total number of steps when that was last counted
     _labels: Counter[tuple[str, str]] = field(default_factory=Counter, repr=False)
     _counted: int = 0
@@ -234,6 +237,8 @@ class RunView:
         match event:
             case events.RunStarted():
                 self._start_run(event)
+            case events.ChangesPlanned():
+                self.changes = event.rows
             case events.RunPaused():
                 self.paused = event.paused
             case events.RunHeld():

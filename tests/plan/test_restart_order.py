@@ -12,7 +12,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.node_effects import NodeChange, list_node_effects
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.effects.object_change import ObjectChange
-from bevel_tui.plan.decide.effects.step_effects import list_step_effects
+from bevel_tui.plan.decide.effects.step_effects import list_changed_nodes, list_step_effects
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from tests.laws.world import World
 
@@ -54,9 +54,8 @@ def describe_restarts(proposal):
         for step in select_releases(proposal.plan.steps)
         for ref in list_rendered(step, "StatefulSet")
     ]
-    effects = list_step_effects(
-        replace(proposal, decisions={step.id: upgrade for step in proposal.plan.steps}), restarts
-    )
+    proposal = replace(proposal, decisions={step.id: upgrade for step in proposal.plan.steps})
+    effects = list_step_effects(proposal, restarts, list_changed_nodes(proposal, restarts))
     return {effect.subject: effect.reason for effect in effects if effect.code == "nodes-restart"}
 
 
@@ -119,5 +118,6 @@ def test_validators_that_have_lost_their_quorum_may_all_restart(stopped, restart
         for ref in list_rendered(step, "StatefulSet")
     ]
     repair = Decision("repair", "", records=(SimpleNamespace(status="deployed", digest="same"),), digest="same")
-    effects = list_step_effects(replace(proposal, decisions={step.id: repair for step in validators}), starts)
+    proposal = replace(proposal, decisions={step.id: repair for step in validators})
+    effects = list_step_effects(proposal, starts, list_changed_nodes(proposal, starts))
     assert sum(len(effect.objects) for effect in effects if effect.code == "nodes-restart") == restarting

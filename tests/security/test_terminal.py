@@ -18,9 +18,9 @@ from bevel_tui.cli.output import changes, checks, errors, junit, live, summary
 from bevel_tui.cli.output.jsonl import JsonLines
 from bevel_tui.cli.output.lines import LineRenderer
 from bevel_tui.cli.output.live import frame
-from bevel_tui.cli.output.plan_summary import print_plan
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.operations.deploy.plan_diff import Change, Difference, Preview
+from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.views.state import RunView
@@ -109,9 +109,9 @@ def test_checks_in_all_their_forms() -> None:
 
 def test_changes_and_errors() -> None:
     change = Change("east/a/b", "upgrade", POISON, "change", (Difference(POISON, POISON, POISON),))
-    harmless(changes.text("n", Preview(changes=(change,))))
+    row = ChangeRow(sign="~", subject=POISON, old=POISON, new=POISON, restarts=(POISON,))
     summary_stream = io.StringIO()
-    print_plan(TextStream(summary_stream), "n", Preview(changes=(change,)))
+    changes.print_plan(TextStream(summary_stream), "n", Preview(changes=(change,), rows=(row,)), wide=True)
     harmless(summary_stream.getvalue())
     assert changes.to_json("n", Preview(changes=(change,))).isascii()
     out = io.StringIO()

@@ -32,7 +32,7 @@ _WORDS: dict[Harm, str] = {
     "lost manual change": r"manual.*\b(lost|lose|overwrit|undo|revert)|overwrit|undo|revert|put back|roll\w* back",
 }
 #: words of a line that says what does not happen
-_NO_HARM = r"no nodes restart|no restart is needed|\b(stays|remains|retained|is kept)\b"
+_NO_HARM = r"no nodes restart|no restart|\b(stays|remains|retained|is kept)\b"
 #: a part of an object's name, and what a user calls several such nodes
 _ROLES = {
     "ca-server": "CAs",

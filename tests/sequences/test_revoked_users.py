@@ -92,7 +92,7 @@ async def test_revocations_outlast_an_older_backup_and_reach_new_channels(operat
     assert [list_refusing(operator, pem) for pem in first] == [{"one", "two"}] * 3
     assert read_secret(operator, "carol-msp", "keystore") != leaked_key
     assert not list_refusing(operator, read_secret(operator, "carol-msp"))
-    assert "Warning" not in await succeed(operator, DIFF)
+    assert "  ! " not in await succeed(operator, DIFF)
 
 
 @pytest.mark.repeated

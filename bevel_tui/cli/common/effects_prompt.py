@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from bevel_tui import api
 from bevel_tui.cli.common.confirmation import can_prompt, confirm
-from bevel_tui.cli.output.text_stream import TextStream, fit_to_terminal
+from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
@@ -28,19 +28,15 @@ async def confirm_effects(
     There is no prompt if the network is up to date.
     Raises BevelError if the deployment would be refused, in addition to the errors of `confirm` and `api.preview`.
     """
-    from bevel_tui.views.effects import list_effect_lines
+    from bevel_tui.cli.output.changes import print_changes
 
     if can_prompt():
         printer = TextStream(sys.stderr)
         printer.line(f"Comparing network {network.name} with the clusters...")
         preview = await api.preview(network, options)
-        if preview.changes:
-            printer.line("If you continue:")
-        for line in list_effect_lines(preview):
-            printer.line(f"  {line}")
-        for change in preview.changes:
-            if change.obstacle or change.remedy:
-                printer.line(f"  {change.cause}")
+        if preview.changes or preview.unready_nodes or preview.effects or options.close:
+            print_changes(printer, network.name, preview)
+            printer.line("")
         decide_plan_exit_code(preview.changes, preview.refusal, exit_code=False)
         notes = (*notes, *preview.notes)
         options = replace(options, shown=preview.shown)
@@ -57,15 +53,12 @@ def print_preview(network: Network, options: RunOptions, *, as_json: bool, wide:
     """Print and return a preview of the deployment. `wide` lists every step. Raises BevelError."""
     from bevel_tui.cli.output import changes
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.cli.output.plan_summary import print_plan
 
     preview = asyncio.run(api.preview(network, options))
     if as_json:
         sys.stdout.write(changes.to_json(network.name, preview) + "\n")
-    elif wide:
-        sys.stdout.write(fit_to_terminal(changes.text(network.name, preview), sys.stdout))
     else:
-        print_plan(results(colour="auto"), network.name, preview)
+        changes.print_plan(results(colour="auto"), network.name, preview, wide=wide)
     return preview
 
 

@@ -1,19 +1,27 @@
-"""The full output of `bevel-tui plan --diff`, for `-o wide` and JSON. See `plan_summary` for the default output."""
+"""Print the result of `bevel-tui plan --diff`: the list of changes, with `-o wide` also its steps, or JSON."""
 
 from __future__ import annotations
 
 import dataclasses
 import json
+import sys
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from bevel_tui.views.effects import describe_unready_nodes, list_effect_lines
-from bevel_tui.views.state_labels import clean, plural
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.views.change_list import draw_preview
+from bevel_tui.views.state_labels import plural
+from bevel_tui.views.text_width import Canvas
 
 if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Change, Difference, Preview
 
-_TITLES = {"add": "To add", "change": "To change", "remove": "To remove", "refuse": "Refused"}
+_TITLES = {
+    "add": "Steps that add",
+    "change": "Steps that change",
+    "remove": "Steps that remove",
+    "refuse": "Refused steps",
+}
 #: The maximum number of values shown per step. The rest are only counted.
 SHOWN = 20
 
@@ -34,21 +42,33 @@ def to_json(network: str, preview: Preview) -> str:
     rows = [dataclasses.asdict(change) for change in preview.changes]
     corrections = [dataclasses.asdict(correction) for correction in preview.corrections]
     document = {"network": network, "effects": effects, "changes": rows, "corrections": corrections}
-    return json.dumps({**document, "manual_changes": preview.manual_changes}, indent=2)
+    listed = [row.model_dump() for row in preview.rows]
+    return json.dumps({**document, "manual_changes": preview.manual_changes, "rows": listed}, indent=2)
 
 
-def text(network: str, preview: Preview) -> str:
-    """Format the effects and then the grouped changes, with one line per step followed by its changed values."""
-    state = "was changed manually" if preview.manual_changes else "matches its preset"
-    lines = [f"Network {network} {state}. Nothing would change."]
+def make_canvas(printer: TextStream) -> Canvas:
+    """Return the space for the list on a stream. In a pipe, each row stays on one line."""
+    return Canvas((printer.width or sys.maxsize) - 1, unicode=printer.unicode)
+
+
+def print_changes(printer: TextStream, network: str, preview: Preview) -> None:
+    """Print the list of changes with its counts and effects."""
+    for line in draw_preview(network, preview, make_canvas(printer)):
+        printer.write_unwrapped(*line)
+
+
+def print_plan(printer: TextStream, network: str, preview: Preview, *, wide: bool = False) -> None:
+    """Print what a deployment would do and what it would leave as it is. `wide` adds each step and its values."""
+    print_changes(printer, network, preview)
     if preview.changes:
-        lines = ["Effects:", *(f"  {line}" for line in list_effect_lines(preview)), *_change_lines(preview.changes)]
-    else:
-        lines += [f"Warning: {effect}" for effect in (*preview.effects, *describe_unready_nodes(preview))]
-    return "\n".join(clean(line) for line in (*lines, *list_remarks(network, preview))) + "\n"
+        printer.line("")
+    for line in (*_change_lines(preview.changes if wide else ()), *_list_remarks(network, preview)):
+        printer.line(line)
+    if preview.changes and not wide:
+        printer.line(("Use -o wide for the Helm releases and their values.", "dim"))
 
 
-def list_remarks(network: str, preview: Preview) -> Iterator[str]:
+def _list_remarks(network: str, preview: Preview) -> Iterator[str]:
     """Yield lines about what a deployment would leave as it is: manual changes and optional corrections."""
     if preview.manual_changes:
         yield from preview.manual_changes
@@ -62,18 +82,15 @@ def list_remarks(network: str, preview: Preview) -> Iterator[str]:
 
 def _change_lines(changes: Sequence[Change]) -> Iterator[str]:
     shown_at: dict[tuple[Difference, ...], str] = {}
-    counts = []
     for group, title in _TITLES.items():
         members = [change for change in changes if change.group == group]
         if not members:
             continue
         yield f"{title}:"
-        counts.append(f"{len(members)} {title.lower()}")
         width = max(len(change.action) for change in members)
         for change in members:
             yield f"  {change.action:<{width}}  {change.step}: {change.cause}"
             yield from (" " * (width + 6) + detail for detail in _list_details(change, shown_at))
-    yield f"Plan: {', '.join(counts)}."
 
 
 def _list_details(change: Change, shown_at: dict[tuple[Difference, ...], str]) -> Iterator[str]:

@@ -53,6 +53,7 @@ class LineRenderer(Renderer):
         self._printed_servers: dict[tuple[str, str], tuple[float, dict[str, str]]] = {}
         self._printers: dict[type, Callable[..., None]] = {
             events.RunStarted: self._print_run_started,
+            events.ChangesPlanned: lambda event: None,  # the summary lists them
             events.StepStarted: self._print_step_started,
             events.StepWaiting: lambda event: self._print_waits(event.time),
             events.StepFinished: self._print_step_finished,

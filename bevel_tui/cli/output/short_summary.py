@@ -13,18 +13,20 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from bevel_tui.cli.output.addresses import list_main_addresses, name_target
+from bevel_tui.cli.output.changes import make_canvas
 from bevel_tui.cli.output.checks import format_check_counts
 from bevel_tui.cli.output.summary import describe_verdict
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import RunFinished
 from bevel_tui.views import next_steps
 from bevel_tui.views.checks import choose_ledger_state, ledger
+from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import summarize_reachability
 from bevel_tui.views.next_steps import NextStep
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import glyph, plural
+from bevel_tui.views.state_labels import Line, glyph, plural
 
 #: Rows available for the lists, leaving space for the result and the next shell prompt.
 _ROWS = 18
@@ -51,13 +53,15 @@ class _Section:
     entries: list[str]
     kept: int = 1
     cut: int = 0
+    #: lines that precede the entries, and are already laid out
+    head: Sequence[Line] = ()
 
     def list_lines(self) -> list[str]:
         more = [f"and {self.cut} more: bevel-tui report"] if self.cut else []
         return [*self.entries, *more]
 
     def count_rows(self) -> int:
-        return sum(math.ceil(len(line) / (_WIDTH - _LABEL - 6)) for line in self.list_lines())
+        return len(self.head) + sum(math.ceil(len(line) / (_WIDTH - _LABEL - 6)) for line in self.list_lines())
 
 
 def is_short(view: RunView) -> bool:
@@ -74,7 +78,11 @@ def write(
     results = collect_results(view)
     severe = [*results.losses, *results.risks]
     warnings = _Section("Warnings", [*severe, *_list_check_warnings(view), *results.warnings], kept=len(severe) + 1)
-    changes = _Section("Changed", [_describe_changed_steps(view) or "nothing", *results.changes])
+    listed = draw_run_changes(view, make_canvas(printer), most=SHORT_LIST)
+    if listed:
+        changes = _Section("Effects", results.changes, head=listed)
+    else:
+        changes = _Section("Changed", [_describe_changed_steps(view) or "nothing", *results.changes])
     is_unchanged = finished.was_deployed and not _describe_changed_steps(view)
     addresses = _Section("Addresses", [] if is_unchanged else _list_addresses(view), kept=_ADDRESSES)
     sections = [
@@ -110,6 +118,8 @@ def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[Ne
 
 def _print_sections(printer: TextStream, sections: Sequence[_Section]) -> None:
     for section in sections:
+        for spans in section.head:
+            printer.write_unwrapped(*spans)
         for number, line in enumerate(section.list_lines()):
             printer.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), line, hang=_LABEL + 3)
 

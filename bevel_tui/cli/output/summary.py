@@ -7,12 +7,14 @@ from dataclasses import replace
 from pathlib import Path
 
 from bevel_tui.cli.output import checks
+from bevel_tui.cli.output.changes import make_canvas
 from bevel_tui.cli.output.checks import format_check_counts
 from bevel_tui.cli.output.ledger_line import print_ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import cells
+from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_problems import list_run_problems, list_step_problems
 from bevel_tui.views.deployment.run_progress import count_steps, summarize_result
 from bevel_tui.views.deployment.run_results import REPORT_NOT_SAVED, collect_results
@@ -38,6 +40,8 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
     printer.line(*describe_verdict(printer, view, finished))
     for warning in _list_warnings(view, finished):
         printer.line("  ", printer.sign("warning"), warning)
+    for line in draw_run_changes(view, make_canvas(printer), most=SHORT_LIST if is_short else None):
+        printer.write_unwrapped(*line)
     print_body = _print_failures if is_short else _print_everything
     print_body(printer, view, finished)
     _print_next_steps(printer, next_steps)

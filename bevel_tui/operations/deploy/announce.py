@@ -8,6 +8,7 @@ from typing import Literal
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_steps
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.decision import list_available_corrections, may_change, pair_releases
@@ -15,7 +16,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect
-from bevel_tui.records.events import PLACEHOLDER_CHARTS, Notice
+from bevel_tui.records.events import PLACEHOLDER_CHARTS, ChangesPlanned, Notice
 from bevel_tui.records.steps import Step
 
 
@@ -65,6 +66,13 @@ def emit_effects(run: Run, effects: Iterable[Effect]) -> None:
         run.emit(
             Notice(level=level, text=str(effect), code=code, is_effect=True, objects=effect.objects, result=result)
         )
+
+
+def announce_changes(run: Run, proposal: Proposal) -> None:
+    """Emit the list of changes, unless the gateway phase has already done so."""
+    rows = () if run.progress.results else list_change_rows(proposal)
+    if rows:
+        run.emit(ChangesPlanned(rows=rows))
 
 
 def announce_effects(run: Run, proposal: Proposal) -> None:

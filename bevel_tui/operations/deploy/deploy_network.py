@@ -13,7 +13,7 @@ from functools import partial
 from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.shared_connections import end_observation, share_connections
 from bevel_tui.operations.deploy import gateways_first
-from bevel_tui.operations.deploy.announce import announce_decisions, announce_effects, announce_steps
+from bevel_tui.operations.deploy.announce import announce_changes, announce_decisions, announce_effects, announce_steps
 from bevel_tui.operations.deploy.build_images import build_images
 from bevel_tui.operations.deploy.deployment_readers import list_deployment_readers
 from bevel_tui.operations.deploy.execute import execute
@@ -73,6 +73,7 @@ async def _observe_and_decide(run: Run) -> Proposal:
     announce_decisions(run, proposal)
     proposal.enforce()
     require_consent(proposal)
+    announce_changes(run, proposal)
     announce_effects(run, proposal)
     return proposal
 

@@ -14,6 +14,7 @@ from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
 from bevel_tui.records import events
+from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.open_items import OpenItem
@@ -48,6 +49,7 @@ def document() -> str:
     parts.append("# Parts of events\n")
     for part in (
         events.PlannedStep,
+        ChangeRow,
         events.DnsRecord,
         events.DnsChange,
         events.EndpointSummary,

@@ -25,6 +25,8 @@ from bevel_tui.operations.deploy.build_images import read_versions
 from bevel_tui.operations.deploy.deployment_readers import list_deployment_readers
 from bevel_tui.operations.deploy.propose import list_used_clusters, make_command, propose
 from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
+from bevel_tui.plan.change_list.downtime import avoids_downtime
+from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
@@ -47,6 +49,7 @@ from bevel_tui.plan.observed.release_records import unpacked
 from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.versions.version_facts import list_version_notes
+from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.effects import GENESIS, SETTING_KEPT, STANDING_EFFECTS, Effect, Fact, ShownEffects, make_effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.masking import harmless_values
@@ -220,12 +223,21 @@ class Preview:
     corrections: tuple[AvailableCorrection, ...] = ()
     #: Descriptions of the manual changes that the run would leave in place.
     manual_changes: tuple[str, ...] = ()
+    #: The changes in terms of organizations, nodes and settings.
+    rows: tuple[ChangeRow, ...] = field(default=(), kw_only=True)
+    #: True if the changes are known not to interrupt the ledger.
+    avoids_downtime: bool = field(default=False, kw_only=True)
     #: The unchanged nodes that are not ready. A deployment restarts their failing pods, and waits for them.
     unready_nodes: tuple[str, ...] = field(default=(), kw_only=True)
     #: The value to pass as `RunOptions.shown` once the user has confirmed this preview.
     shown: ShownEffects | None = field(default=None, compare=False, repr=False, kw_only=True)
     #: The error with which a deployment would refuse the preset's changes, with its remedies.
     refusal: BevelError | None = field(default=None, compare=False, repr=False, kw_only=True)
+
+    @property
+    def is_refused(self) -> bool:
+        """Whether the deployment would be refused even with the user's consent."""
+        return any(change.group == "refuse" and not change.needs for change in self.changes)
 
 
 @contextlib.asynccontextmanager
@@ -281,6 +293,8 @@ async def preview_deployment(
         if not obstacle.is_certain
     ]
     effects = tuple(effect for effect in (*proposal.effects, *warnings) if changes or effect.code in STANDING_EFFECTS)
+    unready_nodes = tuple(_list_unready_nodes(proposal))
+    rows = list_change_rows(proposal) if changes else ()
     return Preview(
         effects,
         tuple(changes),
@@ -290,7 +304,9 @@ async def preview_deployment(
         ),
         list_available_corrections(proposal.decisions),
         tuple(notice.text for notice in proposal.notices if notice.code == "manual-change-stays"),
-        unready_nodes=tuple(_list_unready_nodes(proposal)),
+        rows=rows,
+        avoids_downtime=bool(rows) and not unready_nodes and avoids_downtime(proposal),
+        unready_nodes=unready_nodes,
         shown=describe_shown(proposal),
         refusal=loss_gate.make_error(refusal for refusal in proposal.refusals if not refusal.is_about_state),
     )

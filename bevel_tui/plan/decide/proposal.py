@@ -8,6 +8,7 @@ from typing import Literal, NamedTuple
 
 from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.network.node_effects import NodeChange
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import loss_gate
@@ -151,6 +152,8 @@ class Proposal:
     staying: tuple[str, ...] = ()
     #: what happens to the ledger, described in ledger terms
     effects: tuple[Effect, ...] = ()
+    #: the nodes that the steps start, change or remove
+    nodes: tuple[NodeChange, ...] = ()
     #: the IDs of the moving nodes whose volumes are known to have everything that they had in the old cluster
     current_copies: frozenset[str] = frozenset()
     #: keys that are recorded but missing from the clusters

@@ -18,8 +18,8 @@ from bevel_tui.platforms.common.adoption_records import (
 )
 from bevel_tui.platforms.fabric import images
 from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS, uses_channel_participation
-from bevel_tui.platforms.fabric.names import DEFAULT_CHANNEL, join_name
-from bevel_tui.platforms.fabric.settings import FabricUser
+from bevel_tui.platforms.fabric.names import join_name
+from bevel_tui.platforms.fabric.settings import DEFAULT_CHANNEL, FabricUser
 from bevel_tui.records.objects import JsonView
 
 #: empty, because a network keeps the Fabric version it was created with, and its nodes keep all other values

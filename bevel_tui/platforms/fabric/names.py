@@ -28,7 +28,6 @@ from bevel_tui.platforms.fabric.settings import (
 from bevel_tui.records.network import Network, Organization
 
 #: the channel that is created if the preset lists none
-DEFAULT_CHANNEL = "allchannel"
 #: the name of the consortium [fabric-genesis/values.yaml]
 CONSORTIUM = "SupplyChainConsortium"
 
@@ -212,7 +211,7 @@ def channels(network: Network) -> tuple[Channel, ...]:
     everyone = tuple(o.name for o in network.organizations if fabric_roles(o).peers)
     partners = list_partners(network)
     complete_channels = []
-    for channel in network.platform.channels or (Channel(name=DEFAULT_CHANNEL),):
+    for channel in network.platform.with_implicit_entries().channels:
         participants = tuple(name for name in channel.participants or everyone if name not in partners)
         creator = channel.creator or (participants[0] if participants else None)
         complete_channels.append(channel.model_copy(update={"participants": participants, "creator": creator}))

@@ -6,7 +6,7 @@ import hashlib
 import pathlib
 import re
 from dataclasses import dataclass, field
-from typing import Annotated, Literal
+from typing import Annotated, ClassVar, Literal
 
 from pydantic import BeforeValidator, Field, PrivateAttr, field_validator, model_validator
 
@@ -17,6 +17,7 @@ from bevel_tui.records.fields import Model, Name, SecretRef
 from bevel_tui.records.network import Network, PlatformSettings
 from bevel_tui.records.variables import Variables
 
+DEFAULT_CHANNEL = "allchannel"
 #: Bevel's charts use the release name as the channel name, and add up to 18 characters to it in labels
 ChannelName = Annotated[str, Field(max_length=40, pattern=r"^[a-z]([a-z0-9-]*[a-z0-9])?$")]
 #: a URL component that is inserted into a script, so it must not contain characters that are special in shells or URLs
@@ -358,12 +359,17 @@ class Fabric(PlatformSettings):
     )
     service_names: ServiceNames = "full"
 
+    kept_if_omitted: ClassVar[tuple[str, ...]] = ("platform.channels.batch",)
+
     @field_validator("version")
     @classmethod
     def _check_version(cls, version: str) -> str:
         if not images.is_supported(version):
             raise ValueError(f"must be {images.SUPPORTED_VERSIONS}")
         return version
+
+    def with_implicit_entries(self) -> Fabric:
+        return self if self.channels else self.model_copy(update={"channels": (Channel(name=DEFAULT_CHANNEL),)})
 
     def choose_probe_image(self, network: Network) -> str | None:
         return images.FABRIC_TOOLS_IMAGE if images.has_upstream_tools(network) else None

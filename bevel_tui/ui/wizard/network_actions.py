@@ -42,8 +42,9 @@ from bevel_tui.ui.widgets.dialog import (
 from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
+from bevel_tui.views.change_list import list_preview_lines
 from bevel_tui.views.confirmation_text import targets
-from bevel_tui.views.effects import format_effect, list_effect_lines, list_needed_names
+from bevel_tui.views.effects import format_effect, list_needed_names
 from bevel_tui.views.network_state import RESUME, NetworkState
 from bevel_tui.views.renewal import describe_renewal, list_next_steps
 from bevel_tui.views.state_labels import clean, few, plural, strip_styles
@@ -314,7 +315,7 @@ class NetworkActions:
         run = Deployment(network=deployed, options=replace(options, shown=preview.shown), watch=watch)
         start = partial(self._open_run, run)
         if text or any(confirms_notes or effect.kind != "note" for effect in preview.effects):
-            effects = "\n".join(map(clean, list_effect_lines(preview)))
+            effects = "\n".join(list_preview_lines(self._name, preview))
             yes = DialogButton(verb[0].lower(), verb, start, danger=True)
             show_choice_dialog(self._app, f"{verb} {self._name}?", f"{effects}\n\n{text}".strip(), NOT_NOW, yes)
         else:
@@ -406,9 +407,9 @@ def _join_command(kubeconfig: str | None, *words: str) -> str:
 
 def is_same_network(preset: Network, deployed: Network) -> bool:
     """Return whether a preset matches the deployed network."""
-    from bevel_tui.views.review_changes import list_preset_changes
+    from bevel_tui.plan.change_list.preset_rows import list_preset_edits
 
-    return preset.name == deployed.name and not list_preset_changes(deployed, preset)
+    return preset.name == deployed.name and not list_preset_edits(deployed, preset)
 
 
 def restore_backup(app: App[int], setup: Setup, network: str = "") -> None:

@@ -21,7 +21,6 @@ from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
 from bevel_tui import api
-from bevel_tui.api.inventory import read_deployed
 from bevel_tui.network.model import Network
 from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import ValidationResult, place
@@ -40,12 +39,12 @@ from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen, create_step_screen
 from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views import review_facts
+from bevel_tui.views.change_list import draw_review
 from bevel_tui.views.confirmation_text import size, targets
 from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.effects import list_needed_names
 from bevel_tui.views.plan_needs import draw_needs
 from bevel_tui.views.problems import format_error
-from bevel_tui.views.review_changes import PresetComparison, draw_comparison
 from bevel_tui.views.state_labels import plural
 from bevel_tui.views.text_width import Canvas
 
@@ -118,7 +117,7 @@ class ReviewScreen(StepScreen):
         self._is_reading = False
         #: The network being compared with its clusters, and the result, which is None until the clusters respond
         self._compared: Network | None = None
-        self._comparison: PresetComparison | BevelError | None = None
+        self._comparison: Preview | BevelError | None = None
         self._deploys_after_comparison = False
 
     def content(self) -> ComposeResult:
@@ -251,18 +250,12 @@ class ReviewScreen(StepScreen):
     @work(exclusive=True, group="compare", description="compare")
     async def _compare(self, network: Network) -> None:
         target = self.setup.adapt_network(network)
-        kubeconfig = self.setup.kubeconfig
-        result: PresetComparison | BevelError
+        result: Preview | BevelError
         try:
             await asyncio.to_thread(api.prepare)
-            preview = await _preview_with_consents(target, self.setup.make_options(journal=False))
+            result = await _preview_with_consents(target, self.setup.make_options(journal=False))
         except BevelError as error:
             result = error
-        else:
-            deployed = None
-            with suppress(BevelError):  # the preview is complete even without the stored preset
-                deployed = await read_deployed(target, kubeconfig=kubeconfig)
-            result = PresetComparison(target, deployed, preview)
         if network == self._compared:
             self._comparison = result
             self._show_view()
@@ -270,17 +263,21 @@ class ReviewScreen(StepScreen):
                 self.action_next()
             self._deploys_after_comparison = False
 
-    def _draw_changes(self, width: int, *, brief: bool = False) -> Content:
+    def _draw_changes(self, width: int) -> Content:
         comparison = self._comparison
-        if comparison is None:
+        if comparison is None or self._compared is None:
             return Content.styled("Comparing your answers with the running network...", "$text-muted")
         if isinstance(comparison, BevelError):
             return Content.assemble(("✗ Cannot preview the changes.\n", "bold $error"), format_error(comparison))
-        return join_lines(draw_comparison(comparison, Canvas(width), brief=brief))
+        return join_lines(draw_review(self._compared.name, comparison, Canvas(width)))
+
+    @property
+    def _preview(self) -> Preview | None:
+        return None if isinstance(self._comparison, BevelError) else self._comparison
 
     @property
     def _needed_names(self) -> tuple[str, ...]:
-        return list_needed_names(self._comparison.preview) if isinstance(self._comparison, PresetComparison) else ()
+        return list_needed_names(self._preview) if self._preview is not None else ()
 
     def action_edit_text(self) -> None:
         network = self.draft.evaluate().network
@@ -403,7 +400,7 @@ class ReviewScreen(StepScreen):
         elif self._compared is not None and comparison is None:
             self._deploys_after_comparison = True
             self.action_view("changes")
-        elif isinstance(comparison, PresetComparison) and comparison.is_refused:
+        elif self._preview is not None and self._preview.is_refused:
             self.action_view("changes")
             text = "The changes marked ✗ cannot be made to a running network."
             self.notify(text, title="Not deployed", severity="error")
@@ -435,7 +432,7 @@ class ReviewScreen(StepScreen):
 
         saving = f"\n\n{self.setup.saved} will be saved first." if saves else ""
         command = f"\n\nEquivalent command: {self.setup.command(names)}"
-        text = Content.assemble(self._draw_changes(_DIALOG_WIDTH, brief=True), saving, (command, "$text-muted"))
+        text = Content.assemble(self._draw_changes(_DIALOG_WIDTH), saving, (command, "$text-muted"))
         show_dialog(self.app, ask_consent("This deployment deletes data", text, names, verb="Deploy"), deploy)
 
     def _confirm_deployment(self) -> None:
@@ -461,8 +458,8 @@ class ReviewScreen(StepScreen):
         clusters = targets(network)
         width = max((len(name) for name, _ in clusters), default=0)
         places = "\n".join(f"  {name:<{width}}  context {context}" for name, context in clusters)
-        if isinstance(self._comparison, PresetComparison):
-            changes = self._draw_changes(_DIALOG_WIDTH, brief=True).plain
+        if self._preview is not None:
+            changes = self._draw_changes(_DIALOG_WIDTH).plain
             return [f"Changes to network {network.name} in these clusters:\n{places}", changes]
         notes = [f"Note: {note}" for note in plan.notes]
         return [f"Network {network.name}: {size(plan)} in these clusters:\n{places}", *notes]
@@ -501,8 +498,7 @@ class ReviewScreen(StepScreen):
         deploy = self.setup.hooks.deploy
         if network is not None and deploy is not None:
             self.setup.submit(network)
-            comparison = self._comparison
-            self.setup.shown = comparison.preview.shown if isinstance(comparison, PresetComparison) else None
+            self.setup.shown = self._preview.shown if self._preview is not None else None
             self._compared = None
             self._forecast_key = None
             self.workers.cancel_group(self, "forecast")

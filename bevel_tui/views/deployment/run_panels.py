@@ -14,6 +14,7 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import choose_ledger_state, ledger
+from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_problems import TALL, list_step_problems
 from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.host_rows import list_rows_by_origin
@@ -35,6 +36,8 @@ def draw_result(view: RunView, canvas: Canvas, *, example: str = "", open_items:
     if finished is None:
         return []
     lines = [line for sentence in _list_remarks(view, finished) for line in wrap(canvas, sentence)]
+    if any(step.existed for step in view.steps.values()):  # the drawing already shows a new network
+        lines += draw_run_changes(view, canvas, most=SHORT_LIST)
     inner = Canvas(canvas.width - 4, canvas.height)
     verified = _list_verified(view, inner)
     if verified:

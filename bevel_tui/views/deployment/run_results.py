@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from bevel_tui.records.change_rows import RESTATED_EFFECTS
 from bevel_tui.records.events import LAST_COPY_DELETED, REMOVAL_LISTED, Notice
 from bevel_tui.views.state import RunView
 
@@ -30,7 +31,8 @@ def collect_results(view: RunView) -> RunResults:
     for notice in view.notices:
         group = _choose_group(results, notice)
         sentence = notice.result or notice.text
-        if _is_lasting(view, notice) and sentence not in group:
+        is_listed = bool(view.changes) and notice.code in RESTATED_EFFECTS and group is results.changes
+        if _is_lasting(view, notice) and not is_listed and sentence not in group:
             group.append(sentence)
     return results
 

@@ -9,6 +9,7 @@ from bevel_tui import __version__
 from bevel_tui.records.checks import CATEGORIES, CheckResult
 from bevel_tui.records.events import ReleaseApplied, RunFinished
 from bevel_tui.views.checks import ledger
+from bevel_tui.views.deployment.run_changes import list_row_states
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
@@ -60,6 +61,7 @@ def of(view: RunView) -> dict[str, object]:
             {"step": h.step, "source": h.source, "target": h.target, "bytes": h.bytes, "held_back": list(h.stripped)}
             for h in view.handoffs
         ],
+        "changes": [{**row.model_dump(mode="json"), "state": state} for row, state in list_row_states(view)],
         "charts": _list_installed_charts(view),
         "notices": [{"level": notice.level, "step": notice.step, "text": notice.text} for notice in view.notices],
     }

@@ -13,6 +13,7 @@ from bevel_tui.views.time_formats import duration
 
 #: characters that have a special meaning in Markdown
 _SPECIAL = re.compile(r"([\\`*_{}\[\]<>|#])")
+CHANGE_COLUMNS = ("Change", "Details", "State")
 OUTCOMES = {
     "ok": "succeeded",
     "failed": "failed",
@@ -30,6 +31,7 @@ def render(facts: Mapping[str, object]) -> str:
     sections = {
         "Problems": _list_problems(report),
         "Resolved during the run": _list_resolved(report),
+        "Changes": table(CHANGE_COLUMNS, list_change_cells(report)),
         "Clusters": _list_clusters(report),
         "Endpoints": _list_endpoints(report),
         "Checks": _list_checks(report),
@@ -98,6 +100,15 @@ def _list_resolved(report: JsonView) -> str:
     findings = [finding for finding in report.parts("findings") if not finding.flag("open")]
     rows = [(f["code"], f["cluster"], f"{f['kind']} {f['name']}", f["cause"]) for f in findings]
     return table(("Code", "Cluster", "Object", "Cause"), rows)
+
+
+def list_change_cells(report: JsonView) -> list[tuple[str, str, str]]:
+    """Return the cells under `CHANGE_COLUMNS` for each of the run's planned changes."""
+    cells = []
+    for row in report.parts("changes"):
+        details = f"{row['old']} → {row['new']}" if row.flag("new") else row.text("detail")
+        cells.append((f"{row['sign']} {row['subject']}", details, row.text("state")))
+    return cells
 
 
 def _list_clusters(report: JsonView) -> str:

@@ -12,7 +12,7 @@ from html import escape
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.problems import format_problem
-from bevel_tui.views.report.markdown import OUTCOMES, describe_domain, name_source
+from bevel_tui.views.report.markdown import CHANGE_COLUMNS, OUTCOMES, describe_domain, list_change_cells, name_source
 from bevel_tui.views.report.stored_problems import load_problem
 from bevel_tui.views.state_labels import clean, plural, word
 from bevel_tui.views.tally import count_outcomes
@@ -248,6 +248,7 @@ def _list_support_details(report: JsonView) -> list[str]:
     keys = {"Run": "run", "Plan": "plan", "Exit code": "exit_code", "bevel-tui": "bevel_tui", "Helm": "helm"}
     run = [(title, report[key]) for title, key in keys.items() if report.text(key)]
     return [
+        _render_collapsible_table("Changes", CHANGE_COLUMNS, list_change_cells(report)),
         _render_collapsible_table("Resolved problems", ("Code", "Cause"), resolved),
         _render_collapsible_table("Skipped steps", ("Step", "Reason"), skipped),
         _render_collapsible_table(

@@ -26,7 +26,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS
 from bevel_tui.records.labels import DIGEST
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
-from bevel_tui.views.effects import list_effect_lines
+from bevel_tui.views.effects import list_effect_rows
 from bevel_tui.views.run_parts import refused
 from tests.faults.catalogue import fault
 
@@ -207,7 +207,7 @@ async def test_next_run_replaces_a_pod_that_only_waits(world: Any) -> None:
     await world.run()
     healthy = await preview_deployment(world.network, world.plan, parts=world.parts)
     assert healthy.unready_nodes == ()
-    assert list_effect_lines(healthy) == ["• nothing would change"]
+    assert list_effect_rows(healthy) == [("•", "nothing would change")]
 
     node = next(key for key in east.objects if key[1] == "StatefulSet")
     east.status(*node[1:], readyReplicas=0)
@@ -221,9 +221,9 @@ async def test_next_run_replaces_a_pod_that_only_waits(world: Any) -> None:
     failing = await preview_deployment(world.network, world.plan, parts=world.parts)
     assert failing.changes == ()
     assert failing.unready_nodes == ("alpha/validator-1",)
-    assert list_effect_lines(failing) == [
-        "! alpha/validator-1 is not ready; deploy restarts failing pods and waits for them",
-        "• nothing would change",
+    assert list_effect_rows(failing) == [
+        ("!", "alpha/validator-1 is not ready; deploy restarts failing pods and waits for them"),
+        ("•", "nothing would change"),
     ]
 
     run = asyncio.create_task(world.run())

@@ -68,6 +68,7 @@ _UNMASKED_FIELDS = frozenset(
         "code",
         "kind",
         "outcome",
+        "data",
         "action",
         "state",
         "status",

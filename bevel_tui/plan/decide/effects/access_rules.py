@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import product
 
+from bevel_tui.plan.decide.effects.audiences import ANY_POD, name_audience, name_peers, split_by_namespace
 from bevel_tui.records.effects import Announced
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService, Object
@@ -45,8 +46,8 @@ class AccessChange:
     result: str = ""
 
 
-def _warn(reason: str, result: str = "") -> AccessChange:
-    way = "through {objects} in {cluster}"
+def _warn(audience: str, reason: str, result: str = "") -> AccessChange:
+    way = f"to {audience} through {{objects}} in {{cluster}}"
     return AccessChange(
         "access-widens",
         "warning",
@@ -63,20 +64,21 @@ def compare_access(kind: str, before: Object | None, after: Object | None) -> It
         return
     elif before is None:
         if kind != "Service" or _is_exposed(KubeService(after)):
-            yield AccessChange("access-widens", "note", "clients can also connect through {objects} in {cluster}")
+            sentence = f"{name_audience(kind, after)} can also connect through {{objects}} in {{cluster}}"
+            yield AccessChange("access-widens", "note", sentence)
     elif kind == "Service":
-        yield from _compare_services(KubeService(before), KubeService(after))
+        yield from _compare_services(KubeService(before), KubeService(after), name_audience(kind, after))
     else:
-        yield from _compare_annotations(KubeObject(before), KubeObject(after))
+        yield from _compare_annotations(KubeObject(before), KubeObject(after), name_audience(kind, after))
         if not _is_restriction(before.get("spec"), after.get("spec")):
-            yield _warn("the routing rules change", "the routing rules changed")
+            yield _warn(name_audience(kind, after), "the routing rules change", "the routing rules changed")
 
 
 def _is_exposed(service: KubeService) -> bool:
     return service.type in _EXPOSED_TYPES or service.spec.flag("externalIPs")
 
 
-def _compare_services(before: KubeService, after: KubeService) -> Iterator[AccessChange]:
+def _compare_services(before: KubeService, after: KubeService, audience: str) -> Iterator[AccessChange]:
     """Yield the changes in external access to a Service.
 
     In-cluster access is ignored: pods are reachable without a Service, so only network policies control it.
@@ -88,10 +90,10 @@ def _compare_services(before: KubeService, after: KubeService) -> Iterator[Acces
     old_type = before.type or "ClusterIP"
     new_type = after.type or "ClusterIP"
     if old_type != new_type:
-        yield _warn(f"the type changes from {old_type} to {new_type}", f"the type is now {new_type}")
+        yield _warn(audience, f"the type changes from {old_type} to {new_type}", f"the type is now {new_type}")
     opened = _list_ports(after, before)
     if opened:
-        sentence = f"clients can also connect to {_format_ports(opened)} of {{objects}} in {{cluster}}"
+        sentence = f"{audience} can also connect to {_format_ports(opened)} of {{objects}} in {{cluster}}"
         yield AccessChange("access-widens", "note", sentence)
     closed = _list_ports(before, after)
     if closed:
@@ -106,8 +108,8 @@ def _compare_services(before: KubeService, after: KubeService) -> Iterator[Acces
         yield AccessChange("node-ports-stay", "warning", sentence)
     for field in ("externalIPs", "loadBalancerClass", "loadBalancerIP"):
         if before.spec.get(field) != after.spec.get(field):
-            yield _warn(f"{field} changes")
-    yield from _compare_annotations(before, after)
+            yield _warn(audience, f"{field} changes")
+    yield from _compare_annotations(before, after, audience)
     yield from _compare_source_ranges(before, after)
 
 
@@ -155,7 +157,7 @@ def _list_source_ranges(service: KubeService) -> tuple[str, ...]:
     return service.spec.texts("loadBalancerSourceRanges") if service.type == "LoadBalancer" else ()
 
 
-def _compare_annotations(before: KubeObject, after: KubeObject) -> Iterator[AccessChange]:
+def _compare_annotations(before: KubeObject, after: KubeObject, audience: str) -> Iterator[AccessChange]:
     """Yield a warning for each annotation change that may widen access.
 
     Values are never shown, because annotations can contain credentials.
@@ -166,9 +168,13 @@ def _compare_annotations(before: KubeObject, after: KubeObject) -> Iterator[Acce
         if old == new or _UNRELATED_ANNOTATION.match(name):
             continue
         if old is not None:
-            yield _warn(f"annotation {name} {'is removed' if new is None else 'changes'}", f"annotation {name} changed")
+            yield _warn(
+                audience,
+                f"annotation {name} {'is removed' if new is None else 'changes'}",
+                f"annotation {name} changed",
+            )
         elif not _RESTRICTING_ANNOTATION.fullmatch(f"{name}={new}"):
-            yield _warn(f"annotation {name} is added", f"annotation {name} was added")
+            yield _warn(audience, f"annotation {name} is added", f"annotation {name} was added")
 
 
 def _is_restriction(before: object, after: object, field: str = "") -> bool:
@@ -215,26 +221,31 @@ def _compare_policies(before: Object | None, after: Object | None) -> Iterator[A
         yield from _describe_new_policy(KubeObject(after).spec)
         return
     if after is None:
-        yield _warn("the policy is deleted", "the policy was deleted")
+        yield _warn(ANY_POD, "the policy is deleted", "the policy was deleted")
         return
     old = KubeObject(before).spec
     new = KubeObject(after).spec
     dropped_types = set(old.texts("policyTypes")) - set(new.texts("policyTypes"))
     if old.part("podSelector") != new.part("podSelector") or dropped_types:
-        yield _warn("the policy applies to different pods or directions")
+        yield _warn(ANY_POD, "the policy applies to different pods or directions")
     for direction, peers in _PEER_FIELDS.items():
-        if not all(_is_allowed_by(rule, old.parts(direction), peers) for rule in new.parts(direction)):
-            yield _warn(f"the policy allows more {direction} traffic")
+        old_rules = old.parts(direction)
+        gains = [peer for rule in new.parts(direction) for peer in _list_gaining_peers(rule, old_rules, peers)]
+        if gains:
+            yield _warn(name_peers(gains), f"the policy allows more {direction} traffic")
 
 
 def _describe_new_policy(spec: JsonView) -> Iterator[AccessChange]:
     """Policies are additive, so each rule of a new one allows traffic that the existing policies may deny."""
     for direction, peers in _PEER_FIELDS.items():
         rules = spec.parts(direction)
+        audience = name_peers(peer for rule in rules for peer in rule.parts(peers) or [None])
         if any(_is_open_to_all(rule.parts(peers)) for rule in rules):
-            yield _warn(f"the new policy allows {direction} traffic {peers} any namespace or address")
+            yield _warn(audience, f"the new policy allows this {direction} traffic")
         elif rules:
-            sentence = f"more {direction} traffic may be allowed by the new {{objects}} in {{cluster}}"
+            sentence = (
+                f"more {direction} traffic {peers} {audience} may be allowed by the new {{objects}} in {{cluster}}"
+            )
             yield AccessChange("access-widens", "note", sentence)
 
 
@@ -246,13 +257,14 @@ def _is_open_to_all(peers: tuple[JsonView, ...]) -> bool:
     return not peers
 
 
-def _is_allowed_by(rule: JsonView, old_rules: tuple[JsonView, ...], peers: str) -> bool:
-    """Return whether the old rules already allow every peer and port in `rule`. A missing list means all."""
-    return all(
-        any(_has_peer(old.parts(peers), peer) and _has_port(old.parts("ports"), port) for old in old_rules)
-        for peer in rule.parts(peers) or [None]
-        for port in rule.parts("ports") or [None]
-    )
+def _list_gaining_peers(rule: JsonView, old_rules: tuple[JsonView, ...], peers: str) -> Iterator[JsonView | None]:
+    """Yield the peers for which `rule` allows a port that the old rules do not. None stands for all peers."""
+    single_peers = [part for peer in rule.parts(peers) for part in split_by_namespace(peer)]
+    for peer in single_peers or [None]:
+        own_rules = [old for old in old_rules if _has_peer(old.parts(peers), peer)]
+        for port in rule.parts("ports") or [None]:
+            if not any(_has_port(old.parts("ports"), port) for old in own_rules):
+                yield peer
 
 
 def _has_port(ports: tuple[JsonView, ...], port: JsonView | None) -> bool:

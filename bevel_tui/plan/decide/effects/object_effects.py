@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.plan.decide.effects.access_rules import compare_access
+from bevel_tui.plan.decide.effects.audiences import name_audience
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, list_lost_fields, replaces_pods
 from bevel_tui.plan.decide.steps.manual_changes import describe_lost
 from bevel_tui.records.effects import Announced, Effect, make_effect
@@ -51,12 +52,6 @@ _GATEWAY_RESTART = _Outcome(
     "note",
     "the gateway in cluster {cluster} is updated; open connections may drop",
     "the gateway in cluster {cluster} was updated",
-)
-_RECREATED = _Outcome(
-    "access-widens",
-    "warning",
-    "access may widen: the run recreates {objects} in {cluster}",
-    "access may have widened: recreated {objects} in {cluster}",
 )
 _SERVICE_RESTORED = _Outcome(
     "access-widens",
@@ -117,9 +112,19 @@ def _classify(change: ObjectChange) -> Iterator[_Outcome]:
         return
     for access in compare_access(change.ref.kind, change.before, change.after):
         if change.is_deleted_manually:
-            yield _SERVICE_RESTORED if change.ref.kind == "Service" else _RECREATED
+            yield _SERVICE_RESTORED if change.ref.kind == "Service" else _describe_recreation(change)
         else:
             yield _Outcome(access.code, access.kind, access.sentence, access.result)
+
+
+def _describe_recreation(change: ObjectChange) -> _Outcome:
+    audience = name_audience(change.ref.kind, change.after)
+    return _Outcome(
+        "access-widens",
+        "warning",
+        f"access may widen to {audience}: the run recreates {{objects}} in {{cluster}}",
+        f"access may have widened to {audience}: recreated {{objects}} in {{cluster}}",
+    )
 
 
 def _classify_data(change: ObjectChange) -> Iterator[_Outcome]:

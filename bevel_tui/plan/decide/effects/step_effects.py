@@ -36,11 +36,13 @@ def add_step_effects(proposal: Proposal) -> Proposal:
     """Add the effects of the decided steps, any refusals, and a notice for each manual change that is kept."""
     manual_changes = _find_manual_changes(proposal)
     changes = collect_each(lambda rule: rule(proposal), (list_applied_changes, list_removed_changes))
-    effects = list_step_effects(proposal, changes)
+    nodes = list_changed_nodes(proposal, changes)
+    effects = list_step_effects(proposal, changes, nodes)
     for step in select_releases(proposal.plan.steps):
         effects += announce_reissues(proposal, step)
     notices = _describe_retained_changes(manual_changes, changes)
-    return replace(proposal, effects=(*proposal.effects, *effects)).add_notices(notices).evaluate(effects)
+    proposal = replace(proposal, effects=(*proposal.effects, *effects), nodes=tuple(nodes))
+    return proposal.add_notices(notices).evaluate(effects)
 
 
 def _find_manual_changes(proposal: Proposal) -> list[tuple[ReleaseStep, list[ChangedObject]]]:
@@ -77,10 +79,9 @@ def _describe_retained_changes(
                 yield Notice(level="warning", cluster=step.cluster, text=text, code="manual-change-stays")
 
 
-def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange]) -> list[Effect]:
+def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange], nodes: Sequence[NodeChange]) -> list[Effect]:
     """Return the effects of the changes on nodes and other objects, including any ledger pauses that they cause."""
     recorded_state = proposal.former_state
-    nodes = _list_changed_nodes(proposal, changes)
     restarting = {node.step for node in nodes if node.action in ("restart", "may-restart")}
     node_workloads = {workload for node in nodes for workload in node.workloads}
     gateway_ids = {step.id for step in select_releases(proposal.plan.steps) if _is_gateway(proposal, step)}
@@ -96,7 +97,7 @@ def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange]) -> li
     ]
 
 
-def _list_changed_nodes(proposal: Proposal, changes: Sequence[ObjectChange]) -> list[NodeChange]:
+def list_changed_nodes(proposal: Proposal, changes: Sequence[ObjectChange]) -> list[NodeChange]:
     """Return the nodes whose releases are installed, changed or removed, plus any whose pods start or restart."""
     recorded_state = proposal.former_state
     roles = {**(find_roles(recorded_state.applied) if recorded_state else {}), **find_roles(proposal.network)}

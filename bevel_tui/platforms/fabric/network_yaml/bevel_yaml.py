@@ -14,10 +14,10 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_reasons import CHART, DERIVED, PORTS
-from bevel_tui.platforms.fabric.names import DEFAULT_CHANNEL, chaincodes, channels, fabric_roles
+from bevel_tui.platforms.fabric.names import chaincodes, channels, fabric_roles
 from bevel_tui.platforms.fabric.network_yaml import bevel_yaml_write
 from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_read import read_platform
-from bevel_tui.platforms.fabric.settings import Channel, Fabric
+from bevel_tui.platforms.fabric.settings import DEFAULT_CHANNEL, Channel, Fabric
 from bevel_tui.records.network import Network, PlatformSettings
 from bevel_tui.records.preset_problem import printable
 

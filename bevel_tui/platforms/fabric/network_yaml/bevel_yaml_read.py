@@ -8,9 +8,9 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     YamlValue,
 )
 from bevel_tui.platforms.fabric.images import BEVEL_VERSIONS, SUPPORTED_VERSIONS, is_supported
-from bevel_tui.platforms.fabric.names import CONSORTIUM, DEFAULT_CHANNEL
+from bevel_tui.platforms.fabric.names import CONSORTIUM
 from bevel_tui.platforms.fabric.network_yaml import bevel_yaml_chaincodes
-from bevel_tui.platforms.fabric.settings import Fabric
+from bevel_tui.platforms.fabric.settings import DEFAULT_CHANNEL, Fabric
 
 
 def read_platform(reading: YamlImport) -> ImportedPlatform:

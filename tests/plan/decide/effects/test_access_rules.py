@@ -25,6 +25,26 @@ def limited(*ranges, **spec):
     return service(loadBalancerSourceRanges=list(ranges), **spec)
 
 
+def admitting(*namespaces):
+    condition = {"key": "kubernetes.io/metadata.name", "operator": "In", "values": list(namespaces)}
+    return {"spec": {"ingress": [{"from": [{"namespaceSelector": {"matchExpressions": [condition]}}]}]}}
+
+
+@pytest.mark.parametrize(
+    ("kind", "before", "after", "audience"),
+    [
+        ("NetworkPolicy", admitting("bank"), admitting("bank", "shop"), "pods in namespace shop"),
+        ("NetworkPolicy", admitting("bank"), {"spec": {"ingress": [{}]}}, "any pod or address"),
+        ("NetworkPolicy", admitting("bank"), None, "any pod in the cluster"),
+        ("Service", service(type="ClusterIP"), limited("10.0.0.0/8"), "clients in 10.0.0.0/8"),
+        ("Service", service(), service(type="NodePort"), "anyone who can reach the Kubernetes nodes"),
+        ("Ingress", {"spec": {"rules": [{"host": "a"}]}}, {"spec": {}}, "anyone who can reach the gateway"),
+    ],
+)
+def test_a_warning_says_who_gains_access(kind, before, after, audience):
+    assert next(compare_access(kind, before, after)).sentence.startswith(f"access may widen to {audience} through ")
+
+
 def node_port(number):
     return service(type="NodePort", ports=[{"port": 443, "nodePort": number}])
 

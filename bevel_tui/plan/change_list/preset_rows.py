@@ -1,0 +1,157 @@
+"""Describe the differences between two presets, with one row for each value or list entry.
+
+Names are derived from the fields' paths, so a new field or ledger needs no code here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from pydantic import BaseModel
+
+from bevel_tui.network.changed_fields import ChangedField, list_changed_fields
+from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.model import Network
+from bevel_tui.plan.masked_json import MASK, is_secret_key
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.change_rows import ChangeRow
+from bevel_tui.records.fields import SecretRef
+from bevel_tui.records.masking.harmless_values import locate_items
+from bevel_tui.records.masking.redaction import mask_text
+from bevel_tui.records.text.differing_parts import cut_to_difference
+
+_UNSET = "not set"
+_MAX_VALUE_CHARS = 60
+_ABBREVIATIONS = frozenset({"ca", "cenm", "cli", "cpu", "dns", "evm", "id", "ip", "ipfs", "msp", "p2p", "rpc", "ttl"})
+
+
+class PresetEdit(NamedTuple):
+    """A changed field and its rows. A section or a map has a row for each value that differs."""
+
+    field: ChangedField
+    rows: Sequence[ChangeRow]
+
+
+def list_preset_edits(before: Network, after: Network) -> list[PresetEdit]:
+    """Return what `after` changes. Omitting a setting that a running network keeps is not a change."""
+    if before.platform.type != after.platform.type:
+        old, new = before.platform.type, after.platform.type
+        field = ChangedField(("platform", "type"), "platform.type", "platform.type", old, new)
+        return [PresetEdit(field, [ChangeRow(sign="~", subject="ledger", old=old, new=new)])]
+    before = resolve_defaults(before)
+    after = add_implicit_settings(resolve_defaults(after, before))
+    kept_keys = ("organizations.exposure", *after.platform.kept_if_omitted)
+    edits = []
+    for field in list_changed_fields(add_implicit_settings(before), after):
+        is_kept = field.after is None and field.key.startswith(kept_keys)
+        rows = [] if is_kept else _describe_field(after, field)
+        if rows:
+            edits.append(PresetEdit(field, rows))
+    return edits
+
+
+def add_implicit_settings(network: Network) -> Network:
+    """Fill in the list entries that the ledger creates by default."""
+    return network.model_copy(update={"platform": network.platform.with_implicit_entries()})
+
+
+def list_ledger_entries(network: Network) -> Iterator[ChangeRow]:
+    """Yield a row that adds each named entry in the ledger's settings, such as a channel or a chaincode."""
+    for key, value in add_implicit_settings(network).platform:
+        for entry in value if isinstance(value, tuple) else ():
+            if hasattr(entry, "name"):
+                yield ChangeRow(sign="+", subject=_name_entry(key, entry))
+
+
+def _describe_field(network: Network, field: ChangedField) -> list[ChangeRow]:
+    scope, words = _name_field(network, field)
+    if not field.is_entry:
+        return list(_compare_values(scope, words, str(field.path[-1]), field.before, field.after))
+    subject = _name_entry(str(field.path[-1]), field.after or field.before)
+    is_nested = any(isinstance(part, int) for part in field.path)
+    return [
+        ChangeRow(sign="+" if field.before is None else "-", subject=subject, detail=f"of {scope}" if is_nested else "")
+    ]
+
+
+def _name_field(network: Network, field: ChangedField) -> tuple[str, list[str]]:
+    """Return the section or list entry that a field belongs to, and the words for the rest of its path."""
+    ledger = platform(network.platform.type)
+    key = str(field.path[0])
+    scope = ledger.title if key == "platform" else _spell_out(key)
+    words: list[str] = []
+    node: Any = getattr(network, key)
+    for part in field.path[1:]:
+        if isinstance(part, int):
+            node = node[part]
+            scope = node.name if key == "organizations" else _name_entry(key, node)
+            words = []
+        else:
+            key = part
+            node = getattr(node, part, None)
+            words += [] if part == ledger.roles_field else [_spell_out(part)]
+    return scope, words
+
+
+def _name_entry(list_key: str, entry: Any) -> str:
+    return f"{_spell_out(list_key).removesuffix('s')} {entry.name}"
+
+
+def _spell_out(key: str) -> str:
+    return " ".join(word.upper() if word in _ABBREVIATIONS else word for word in key.split("_"))
+
+
+def _compare_values(scope: str, words: Sequence[str], key: str, old: object, new: object) -> Iterator[ChangeRow]:
+    if old == new:
+        return
+    subject = f"{scope}: {' '.join(words)}" if words else scope
+    old_children = _read_children(old, new)
+    new_children = _read_children(new, old)
+    if old_children is None or new_children is None or is_secret_key(key):
+        old_text, new_text = cut_to_difference(_show_value(old, key), _show_value(new, key), _MAX_VALUE_CHARS)
+        yield ChangeRow(sign="~", subject=subject, old=str(old_text), new=str(new_text))
+        return
+    if not words:  # an optional section, such as `monitoring`
+        yield ChangeRow(sign="+" if old is None else "-", subject=subject)
+    is_model = isinstance(old or new, BaseModel)
+    for name in {**new_children, **old_children}:
+        word = _spell_out(name) if is_model else str(name)
+        yield from _compare_values(scope, [*words, word], str(name), old_children.get(name), new_children.get(name))
+
+
+def _read_children(value: object, counterpart: object) -> Mapping[str, object] | None:
+    """Return the fields of a section or map, or None for any other value. An omitted section has its defaults."""
+    if isinstance(value or counterpart, SecretRef):
+        return None
+    if isinstance(value, BaseModel | Mapping):
+        return dict(value)
+    if value is None and isinstance(counterpart, BaseModel):
+        return dict(type(counterpart).model_construct())
+    return {} if value is None and isinstance(counterpart, Mapping) else None
+
+
+def _show_value(value: object, key: str) -> str:
+    """Format a value. Secret references are shown by name, and anything else that may be a secret is masked."""
+    if isinstance(value, SecretRef):
+        return f"<env:{value.env}>" if value.env else f"<file:{value.file}>"
+    if value in (None, "", (), [], {}):
+        return _UNSET
+    if is_secret_key(key):
+        return MASK
+    if isinstance(value, BaseModel):
+        value = value.model_dump(exclude_defaults=True)
+    if isinstance(value, Mapping):
+        return _show_mapping(value)
+    if isinstance(value, list | tuple):
+        return mask_text(", ".join(_show_value(item, path[-1]) for path, item in locate_items((key,), value)))
+    return str(value).lower() if isinstance(value, bool) else mask_text(str(value))
+
+
+def _show_mapping(mapping: Mapping[str, object]) -> str:
+    pairs = []
+    for name, value in mapping.items():
+        # a variable's name tells whether its value is a secret
+        key = mapping.get("name", name) if name == "value" else name
+        pairs.append(f"{name}: {_show_value(value, str(key))}")
+    return f"{{{', '.join(pairs)}}}"

@@ -1,0 +1,70 @@
+"""The preview and the summary of a deployment list the same changes."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.network.model import Network
+from bevel_tui.views.deployment.run_changes import list_row_states
+from bevel_tui.views.state import RunView
+from tests.deployed import with_deployed_copy
+from tests.sequences.changes import edit_preset
+
+
+def edit_network(network, edits):
+    preset = network.model_dump(mode="json", by_alias=True, exclude_unset=True)
+    for path, value in edits.items():
+        preset = edit_preset(preset, path, value)
+    return Network.model_validate(preset)
+
+
+async def deploy_as_previewed(network, options):
+    """Return each row with its state after the run."""
+    preview = await api.preview(network, options)
+    view = RunView.of([event async for event in api.deploy(network, replace(options, shown=preview.shown))])
+    assert view.changes == preview.rows
+    return list_row_states(view)
+
+
+@with_deployed_copy("fabric-one-cluster")
+async def test_two_edits_are_two_rows(deployed):
+    first = list_row_states(RunView.of(deployed.events))
+    assert [(row.sign, row.subject, state) for row, state in first] == [
+        ("+", "organization supplychain", "done"),
+        ("+", "organization carrier", "done"),
+        ("+", "channel allchannel", "done"),
+        ("+", "gateway", "done"),
+    ]
+    edited = edit_network(deployed.network, {"organization.fabric.peers": 2, "channel.batch.timeout": "3s"})
+    rows = await deploy_as_previewed(edited, deployed.options)
+    assert [(row.sign, row.subject, row.old, row.new, row.restarts, state) for row, state in rows] == [
+        ("+", "carrier/peer1", "", "", None, "done"),
+        ("~", "channel allchannel: batch timeout", "500ms", "3s", (), "done"),
+    ]
+    smaller = edit_network(edited, {"organization.fabric.peers": 1})
+    (removal,) = (await api.preview(smaller, deployed.options)).rows
+    assert (removal.sign, removal.subject, removal.data) == ("-", "carrier/peer1", "deleted")
+
+
+@pytest.mark.repeated
+@with_deployed_copy("besu-two-clusters")
+async def test_a_failed_upgrade_is_not_claimed_and_can_be_taken_back(deployed):
+    missing = edit_network(deployed.network, {"platform.version": "26.11.99"})
+    ((upgrade, state),) = await deploy_as_previewed(missing, deployed.options)
+    assert (upgrade.subject, upgrade.new, state) == ("Besu: version", "26.11.99", "not finished")
+    ((rollback, state),) = await deploy_as_previewed(deployed.network, deployed.options)
+    assert (rollback.old, rollback.new, state) == (upgrade.new, upgrade.old, "done")
+
+
+@pytest.mark.repeated
+@with_deployed_copy("besu-two-clusters")
+async def test_a_stopped_network_resumes_with_its_data(deployed):
+    assert [event async for event in api.destroy(deployed.network, deployed.options)][-1].outcome == "ok"
+    rows = await deploy_as_previewed(deployed.network, deployed.options)
+    assert [row.subject for row, _ in rows if row.data == "reused"] == [
+        "organization supplychain",
+        "organization carrier",
+    ]

@@ -1,0 +1,78 @@
+"""The list of changes for proposals whose decisions follow from comparing two plans."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.history import RecordedState
+from bevel_tui.network.node_effects import NodeChange
+from bevel_tui.plan.build import build
+from bevel_tui.plan.change_list.proposal_rows import list_change_rows
+from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.plan.unapplied_changes import has_changed
+from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.registry import PLATFORMS
+
+#: only the presence of a Helm revision matters here
+REVISIONS = (object(),)
+
+
+def propose_change(before, after):
+    record = before and replace(RecordedState.of(before), is_complete=True)
+    former = {step.id: step for step in build(before, record).steps} if before else {}
+    plan = build(after, record and record.after(after))
+    roles = find_roles(after)
+    decisions, nodes = {}, []
+    for step in select_releases(plan.steps):
+        if step.id not in former:
+            decisions[step.id] = Decision("install", "it is not installed")
+        else:
+            action = "upgrade" if has_changed(former[step.id], step) else "none"
+            decisions[step.id] = Decision(action, "", records=REVISIONS)
+        if step.id in roles and decisions[step.id].changes:
+            node_action = "restart" if step.id in former else "add"
+            nodes.append(NodeChange(step.id, step.organization, step.release, roles[step.id], node_action))
+    return Proposal(
+        command=Command("deploy"),
+        running=ObservedState(after.name),
+        network=after,
+        plan=plan,
+        former_record=record,
+        former_steps=tuple(former.values()),
+        decisions=decisions,
+        nodes=tuple(nodes),
+    )
+
+
+def add_label(network):
+    pods = network.pods.model_copy(update={"labels": {"team": "ledger"}})
+    return network.model_copy(update={"pods": pods, "probe": network.probe.model_copy(update={"timeout": 9})})
+
+
+@pytest.mark.parametrize("ledger", PLATFORMS)
+def test_every_ledger_lists_organizations_and_then_edits(ledger):
+    network = resolve_defaults(api.load(f"{ledger}-two-clusters"))
+    subjects = [row.subject for row in list_change_rows(propose_change(None, network))]
+    organizations = [f"organization {each.name}" for each in network.organizations]
+    channels = ["channel allchannel"] if ledger == "fabric" else []
+    assert sorted(subjects) == sorted([*organizations, *channels, "gateway", "gateway"])
+
+    label, timeout = list_change_rows(propose_change(network, add_label(network)))
+    assert (label.subject, len(label.restarts)) == ("pods: labels team", 1)
+    assert (timeout.subject, timeout.restarts) == ("probe: timeout", ())
+
+
+def test_a_repair_is_listed_with_or_without_edits():
+    network = resolve_defaults(api.load("besu-haproxy"))
+    assert list_change_rows(propose_change(network, network)) == ()
+    for wanted in (network, add_label(network)):
+        proposal = replace(propose_change(network, wanted), repairs={"east/supplychain-bes/validator-2": "it is gone"})
+        repair = list_change_rows(proposal)[-1]
+        assert (repair.sign, repair.subject, repair.detail) == ("~", "supplychain/validator-2", "repair: it is gone")

@@ -1,0 +1,58 @@
+"""A summary only claims the changes whose steps have succeeded."""
+
+from __future__ import annotations
+
+import pytest
+
+from bevel_tui.records import events
+from bevel_tui.records.change_rows import ChangeRow
+from bevel_tui.views.deployment.run_changes import draw_run_changes, list_row_states
+from bevel_tui.views.state import RunView
+from bevel_tui.views.state_labels import strip_styles
+from bevel_tui.views.text_width import Canvas
+
+PLACE = {"kind": "release", "cluster": "east"}
+PEER = ChangeRow(sign="+", subject="bank/peer1", steps=("peer", "join"))
+REMOVAL = ChangeRow(sign="-", subject="bank/peer2", detail="in east", data="deleted", steps=("remove/old",))
+
+
+def play_run(rows, outcomes, result="failed", undone=()):
+    planned = tuple(events.PlannedStep(id=step, **PLACE) for row in rows for step in row.steps)
+    view = RunView.of([events.RunStarted(network="n", plan="p", platform="fabric", clusters=("east",), steps=planned)])
+    view.apply(events.ChangesPlanned(rows=rows))
+    if undone:
+        view.apply(events.RollbackStarted(steps=tuple(events.PlannedStep(id=step, **PLACE) for step in undone)))
+    for step, outcome in outcomes.items():
+        if outcome != "skipped":
+            view.apply(events.StepStarted(step=step, **PLACE))
+        view.apply(events.StepFinished(step=step, outcome=outcome, **PLACE))
+    view.apply(events.RunFinished(outcome=result, exit_code=int(result != "ok"), duration=1))
+    return view
+
+
+@pytest.mark.parametrize(
+    ("peer", "join", "result", "state"),
+    [
+        ("ok", "unchanged", "failed", "done"),
+        ("ok", "failed", "failed", "not finished"),
+        ("ok", "skipped", "ok", "not finished"),
+        ("skipped", "skipped", "interrupted", "not started"),
+        ("unchanged", "unchanged", "ok", "not needed"),
+    ],
+)
+def test_the_steps_decide_the_state(peer, join, result, state):
+    assert list_row_states(play_run((PEER,), {"peer": peer, "join": join}, result)) == [(PEER, state)]
+
+
+def test_a_rollback_takes_back_an_addition():
+    view = play_run((PEER,), {"peer": "ok", "join": "ok", "remove/peer": "ok"}, "interrupted", ["remove/peer"])
+    assert list_row_states(view) == [(PEER, "rolled back")]
+
+
+def test_a_short_list_keeps_removals_and_claims_no_deletion_that_did_not_happen():
+    view = play_run((PEER, REMOVAL), {"peer": "ok", "join": "ok"})
+    assert list(map(strip_styles, draw_run_changes(view, Canvas(80), most=0))) == [
+        "Changed    1 added, 1 not started",
+        "  - bank/peer2  in east  not started",
+        "  and 1 more: bevel-tui report",
+    ]
