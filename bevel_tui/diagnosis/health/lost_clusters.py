@@ -68,7 +68,6 @@ def _has_other_faults(health: Health, cluster: str) -> bool:
         not organizations.issuperset(health.blocked)
         or any(broken.state.cluster != cluster and not broken.is_unconfirmed for broken in health.broken_links)
         or any(cluster not in cut for cut in health.cuts)
-        or any(organizations.isdisjoint(partners) for partners in health.unreached)
         or any(cluster not in (loss.source, loss.target) for loss in health.packet_losses)
     )
 
