@@ -31,7 +31,9 @@ async def take_backups(
         for organization in (organization for organization in network.organizations if organization.managed):
             try:
                 if organization.cluster in unreachable:
-                    raise unreachable[organization.cluster]
+                    cause = unreachable[organization.cluster]
+                    message = f"{organization.name} was not backed up. {cause.message}"
+                    raise BevelError(cause.code, message, remedy=cause.remedy, details=cause.details)
                 rule = partial(select_backup, organization, retired_contexts=retired_contexts)
                 backup = await apply_rule(rule, proposal, clusters)
                 saved.append(replace(backup, vault=await vault_secrets.read(proposal.network, organization, vault)))
