@@ -19,6 +19,7 @@ from bevel_tui.diagnosis.finding import Pending, find_access
 from bevel_tui.diagnosis.finish import finish_finding
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes, is_transient
+from bevel_tui.diagnosis.remedies.lost_cluster_remedies import explain_lost_cluster
 from bevel_tui.diagnosis.rules.all_rules import MULTI_CLUSTER_RULES, collect_findings
 from bevel_tui.diagnosis.rules.api_access import is_cluster_responding
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
@@ -53,7 +54,7 @@ def find_problems(snapshot: Snapshot) -> list[FindingDraft]:
         findings += _diagnose_cluster(cluster, pending, past_lines)
     findings += (finding for rule in MULTI_CLUSTER_RULES for finding in rule(snapshot))
     findings = [replace(f, severity="info") if is_transient(snapshot, f) else f for f in findings]
-    findings = list(downgrade_rollout_crashes(findings))
+    findings = [one.add(explain_lost_cluster(snapshot, one)) for one in downgrade_rollout_crashes(findings)]
     return explain_paths(snapshot, _add_shared_causes(snapshot, link_causes(snapshot, findings)), findings)
 
 
