@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import struct
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable
 from ipaddress import IPv6Address, ip_address
 
@@ -13,8 +13,11 @@ from bevel_tui.records.measurements import ConnectionCounts
 SOCKET_TABLES = ("/proc/net/tcp", "/proc/net/tcp6")
 #: A socket in state ESTABLISHED or SYN_SENT. Closing sockets keep retransmitting long after a fault has been fixed.
 _OPEN_SOCKET = re.compile(
-    r"^ *\d+: \S+ (?P<remote>[0-9A-F]{8}|[0-9A-F]{32}):\S+ 0[12] \S+ \S+ (?P<retransmits>[0-9A-F]{8}) ", re.MULTILINE
+    r"^ *\d+: \S+ (?P<remote>[0-9A-F]{8}|[0-9A-F]{32}):(?P<port>[0-9A-F]{4}) (?P<state>0[12]) "
+    r"\S+ \S+ (?P<retransmits>[0-9A-F]{8}) ",
+    re.MULTILINE,
 )
+_SYN_SENT = "02"
 _LISTENING_SOCKET = re.compile(r"^ *\d+: [0-9A-F]+:([0-9A-F]{4}) \S+ 0A ", re.MULTILINE)
 
 
@@ -27,14 +30,20 @@ def count_connections(tables: Iterable[str]) -> dict[str, ConnectionCounts]:
     """Return the connections in the given socket tables by remote address, omitting loopback addresses."""
     totals: Counter[str] = Counter()
     retransmitting: Counter[str] = Counter()
+    unanswered: dict[str, set[int]] = defaultdict(set)
     for table in tables:
         for socket in _OPEN_SOCKET.finditer(table):
             address = _parse_address(socket["remote"])
             totals[address] += 1
             if int(socket["retransmits"], 16):
                 retransmitting[address] += 1
+                if socket["state"] == _SYN_SENT:
+                    unanswered[address].add(int(socket["port"], 16))
     remote_addresses = (address for address in totals if not ip_address(address).is_loopback)
-    return {address: ConnectionCounts(totals[address], retransmitting[address]) for address in remote_addresses}
+    return {
+        address: ConnectionCounts(totals[address], retransmitting[address], tuple(sorted(unanswered[address])))
+        for address in remote_addresses
+    }
 
 
 def _parse_address(digits: str) -> str:

@@ -54,7 +54,7 @@ def locate_first_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: Networ
 def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts, root: Finding) -> CauseLocation:
     """Return the location of one of a network's root causes."""
     health = evaluate_health(snapshot, network)
-    links = _list_links(health) if root.code == PARTITION else frozenset()
+    links = _list_links(health) if root.code == PARTITION else _list_suspected_links(health, root)
     states = [] if links else _list_own_nodes(snapshot, diagnosis, health, root)
     nodes = tuple(state.node for state in states)
     organization = _find_organization(network, root, states)
@@ -85,6 +85,15 @@ def _is_gateway_certificate(diagnosis: Diagnosis, root: Finding) -> bool:
     return root.kind == "Secret" and bool(kinds) and kinds <= {"Host", "Ledger", *ROUTE_KINDS}
 
 
+def _list_suspected_links(health: Health, root: Finding) -> frozenset[Direction]:
+    """Return the connections between clusters that remain suspects for a finding about a node's failed requests."""
+    if root.code != "LEDGER-REQUESTS":
+        return frozenset()
+    own = (broken.fault for broken in health.broken_links if broken.state.node.namespace == root.namespace)
+    pairs = (fault.failure.direction for fault in own if fault and "link" in fault.suspects)
+    return frozenset((source, target) for source, target in pairs if source != target)
+
+
 def _list_links(health: Health) -> frozenset[Direction]:
     """Return the broken connections between clusters, as (from, to) pairs.
 
@@ -93,8 +102,7 @@ def _list_links(health: Health) -> frozenset[Direction]:
     if health.cuts:
         return health.cuts
     clusters = {state.node.organization: state.cluster for state in health.nodes}
-    pairs = {(clusters[source], clusters.get(target, clusters[source])) for source, target in health.unreached}
-    pairs.update((loss.source, loss.target) for loss in health.packet_losses)
+    pairs = {(loss.source, loss.target) for loss in health.packet_losses}
     for state in health.stuck_pools:
         pairs.update(pair for other in clusters.values() for pair in ((state.cluster, other), (other, state.cluster)))
     return frozenset((source, target) for source, target in pairs if source != target)

@@ -75,6 +75,8 @@ class ConnectionCounts:
 
     total: int = 0
     retransmitting: int = 0
+    #: the ports at which a retransmitting connection is still waiting to be accepted
+    unanswered_ports: tuple[int, ...] = ()
 
 
 @with_config(_STRICT)

@@ -137,6 +137,20 @@ class PathTrace:
         is_reached = any(one.outcome == "ok" for one in self.get_hop("gateway").attempts)
         return self.stops_at is not None and (is_reached or bool(self.get_hop("service").list_failures("forward")))
 
+    def evaluate_part(self, hop: Hop) -> HopStatus | Literal["masked"]:
+        """Return whether a hop itself works, as opposed to the request that was sent from there to the node.
+
+        A hop in front of the fault has passed if it delivered the faulty hop's response. If the request was lost, that
+        fault masks the hop's own state.
+        """
+        stop = self.get_hop(self.stops_at) if self.stops_at else hop
+        if hop.status != "failed" or stop not in self.hops[self.hops.index(hop) + 1 :]:
+            return hop.status
+        outcomes = {one.outcome for one in hop.list_failures()}
+        if outcomes - LOST:
+            return "passed" if outcomes <= {one.outcome for one in stop.attempts} else "failed"
+        return "masked"
+
     def get_hop(self, kind: HopKind) -> Hop:
         """Return a hop, or an untested hop without a name if the path has none of this kind."""
         return next((hop for hop in self.hops if hop.kind == kind), Hop(kind, "", "untested"))

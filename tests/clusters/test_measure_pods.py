@@ -121,4 +121,4 @@ async def test_retransmissions_are_counted_by_remote_address(scene):
         return CommandResult(1, "\n".join([header, *rows]) if command[0] == "cat" else "")
 
     server.commands = run_cat
-    assert (await measure_pods(client, pods)).connections == {"203.0.113.10": ConnectionCounts(3, 2)}
+    assert (await measure_pods(client, pods)).connections == {"203.0.113.10": ConnectionCounts(3, 2, (15010,))}

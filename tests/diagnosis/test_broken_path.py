@@ -97,7 +97,7 @@ def test_page_cache_does_not_prove_a_memory_shortage():
 def test_limit_does_not_outrank_a_known_cause():
     key = "carrier-net/fabric-peernode-peer0-0/peer0"
     snapshot = measure(read("certificate-expired"), "west", containers={key: ResourceUsage(99.0, 99 * GIB)})
-    assert [finding.code for finding in diagnose(snapshot).findings] == ["TLS-EXPIRED", "TLS-SERVED"]
+    assert [finding.code for finding in diagnose(snapshot).findings] == ["TLS-EXPIRED", "LEDGER-OUTAGE", "TLS-SERVED"]
 
 
 def test_full_volume_explains_a_stall_without_a_log_line():

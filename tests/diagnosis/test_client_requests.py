@@ -115,17 +115,17 @@ def test_a_silent_chaincode_stops_its_endorsement():
 
 
 @pytest.mark.parametrize(
-    ("error", "code", "blames_firewalls"),
+    ("error", "code", "suspects_firewalls"),
     [
         ("dial tcp: lookup peer0.example.test on 10.96.0.10:53: i/o timeout", "POD-RESOLVE", False),
         ("dial tcp 192.0.2.7:443: connect: connection refused", "NET-PARTITION", True),
         ("authentication handshake failed: x509: certificate has expired", "CERT-UNKNOWN", False),
-        ("evaluate timeout expired", "LEDGER-REQUESTS", False),
+        ("evaluate timeout expired", "LEDGER-REQUESTS", True),
     ],
 )
-def test_the_stage_of_a_failure_chooses_the_cause(error, code, blames_firewalls):
+def test_the_stage_of_a_failure_chooses_the_cause(error, code, suspects_firewalls):
     (root,) = diagnose(add_answer(take(describe(*TWO), HEALTHY), error, partner="maker")).roots
-    assert (root.code, "firewall" in root.remedy) == (code, blames_firewalls)
+    assert (root.code, "firewall" in root.remedy) == (code, suspects_firewalls)
     assert error in root.evidence[0]
 
 

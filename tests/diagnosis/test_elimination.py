@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import random
 from dataclasses import replace
 from itertools import permutations
 
@@ -11,43 +10,24 @@ import pytest
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.diagnosis.health.located_checks import list_revised_checks
 from bevel_tui.reachability.trace.elimination import Observation, TransferSize, eliminate, is_before_address
-from bevel_tui.reachability.trace.explain import attach_trace
-from bevel_tui.reachability.trace.hops import evaluate_hop
-from bevel_tui.records.checks import HOST_FACT, CheckResult
-from bevel_tui.records.snapshot import ProcessQueryResult
-from bevel_tui.records.trace import UNCONNECTED, HopAttempt, PathFacts, PathTrace
-from bevel_tui.views.host_table import list_check_problems
-from tests.diagnosis.ledger_snapshots import (
-    BESU,
-    CUT,
-    HEALTHY,
-    JUST_NOW,
-    TWO,
-    besu_pages,
-    describe,
-    each,
-    fabric_pages,
-    take,
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.measurements import ConnectionCounts
+from tests.diagnosis.broken_networks import (
+    ADDRESSES,
+    HOPS,
+    BrokenNetwork,
+    add_log_line,
+    add_relay,
+    add_sockets,
+    check_from_here,
+    list_parts,
+    list_peers,
+    probe,
 )
+from tests.diagnosis.ledger_snapshots import BESU, CUT, HEALTHY, JUST_NOW, NOW, TWO, besu_pages, describe, each, take
 
-MEMBERS = (("maker", "east", 1, 1), ("carrier", "west", 0, 1), ("store", "north", 0, 1))
-ADDRESSES = {"east": "203.0.113.1", "west": "203.0.113.2", "north": "203.0.113.3"}
-HOPS = ("address", "node-port", "gateway", "pod")
-#: what a client sees if a part is broken, and how a peer reports that
-SYMPTOMS = {
-    "client": "timeout",
-    "link": "timeout",
-    "address": "timeout",
-    "node-port": "timeout",
-    "gateway": "refused",
-    "pod": "closed",
-}
-ERRORS = {
-    "timeout": "dial tcp {}:443: i/o timeout",
-    "refused": "dial tcp {}:443: connect: connection refused",
-    "closed": "handshake failed: EOF",
-}
 #: how the Ledger line names each hop
 WORDS = {
     "address": "its load balancer (",
@@ -57,120 +37,61 @@ WORDS = {
 }
 
 
-def list_parts(origin, cluster):
-    """The model that the diagnosis is compared with: everything that a connection depends on, in order."""
-    return [("client", origin), ("link", origin, cluster), *((hop, cluster) for hop in HOPS)]
-
-
-def connect(broken, parts):
-    return next((SYMPTOMS[part[0]] for part in parts if part in broken), "ok")
-
-
-def list_peers(network):
-    return {one.cluster: one for one in network.endpoints if one.release == "peer0" and one.id.endswith("/grpc")}
-
-
-def check_from_here(broken, peer, is_seen=lambda: True):
-    parts = list_parts("here", peer.cluster)
-    outcome = connect(broken, parts)
-    address = f"{ADDRESSES[peer.cluster]}:443"
-    results = [CheckResult(id="tcp-connect", cluster=peer.cluster, target=address, status="ok", summary="tested")]
-    if outcome not in UNCONNECTED:
-        results.append(results[0].model_copy(update={"id": "tls-handshake", "target": f"{peer.host}:443"}))
-    if outcome == "ok":
-        return results
-    hops = [evaluate_hop("address", address, [HopAttempt("here", address, outcome)])]
-    for hop in HOPS[1:]:
-        rest = parts[parts.index((hop, peer.cluster)) :]
-        is_serving = (hop, peer.cluster) not in broken if hop == "gateway" else None
-        attempt = HopAttempt(
-            "here" if hop == "node-port" else "forward", f"{hop}:1", connect(broken, rest), "n1", is_serving
-        )
-        hops.append(evaluate_hop(hop, hop, [attempt] if is_seen() else []))
-    failure = results[-1].model_copy(update={"status": "failed", "code": f"{results[-1].id[:3]}-{outcome}"})
-    trace = PathTrace(
-        peer.host, peer.cluster, outcome, tuple(hops), PathFacts(peer.gateway, f"{peer.service_namespace}/peer0")
-    )
-    skipped = results[0].model_copy(update={"id": "protocol", "target": f"{peer.host}:443", "status": "skipped"})
-    return [*results[:-1], attach_trace(failure, trace, None), skipped]
-
-
-def probe(origin, peer, outcome="ok"):
-    words = f"ok {outcome} -" if outcome in UNCONNECTED else f"ok ok {outcome}"
-    return CheckResult(
-        id="cluster-path", category="clusters", cluster=peer.cluster, vantage=origin, target=f"{origin} -> {peer.cluster}",
-        status="ok" if outcome == "ok" else "failed", summary="tested", facts={HOST_FACT + peer.host: words},
-    )  # fmt: skip
-
-
-def relay(snapshot, sender, partner, error="", state=""):
-    state = state or ("silent" if error else "answers")
-    answer = ProcessQueryResult(snapshot.networks[0].name, sender, "peer0", "peer", state, error, "None/0", partner)
-    return replace(snapshot, answers=(*snapshot.answers, answer))
-
-
-def generate(seed):
-    """Return a snapshot, its broken parts, and the parts that a new connection was seen to pass."""
-    chance = random.Random(seed)
-    count = chance.choice((2, 3))
-    snapshot = take(describe("fabric", *MEMBERS[:count]), fabric_pages(each(*[count - 1] * 3), each(3)))
-    peers = list_peers(snapshot.networks[0])
-    paths = [*(("here", name) for name in peers), *permutations(peers, 2)]
-    parts = {part for path in paths for part in list_parts(*path)[1:]} | {("client", "here")}
-    broken = set(chance.sample(sorted(parts), chance.choice((1, 2))))
-    checks = []
-    working = set()
-
-    def is_seen():
-        return chance.random() < 0.7
-
-    for origin, cluster in paths:
-        outcome = connect(broken, list_parts(origin, cluster))
-        if is_seen():
-            checks += (
-                check_from_here(broken, peers[cluster], is_seen)
-                if origin == "here"
-                else [probe(origin, peers[cluster], outcome)]
-            )
-            working.update(list_parts(origin, cluster) if outcome == "ok" else ())
-        if origin != "here" and is_seen():
-            is_still_open = outcome == "timeout" and not is_seen()
-            error = "" if is_still_open else ERRORS.get(outcome, "").format(ADDRESSES[cluster])
-            snapshot = relay(snapshot, peers[origin].organization, peers[cluster].organization, error)
-    return replace(snapshot, checks=tuple(checks)), broken, working
-
-
 def read_health(snapshot):
     return evaluate_health(snapshot, snapshot.networks[0])
 
 
-@pytest.mark.parametrize("seeds", [range(200), pytest.param(range(200, 3000), marks=pytest.mark.repeated)])
+def assert_causes_fit(case, findings):
+    health = read_health(case.snapshot)
+    for fault in health.faults:
+        path = list_parts(*fault.failure.direction)
+        stated = {part for part in path if part[0] in fault.suspects}
+        if fault.failure.outcome == "certificate":  # it may come from the pod, or from anything that responds instead
+            assert "pod" in fault.suspects or len(case.broken) > 1, fault
+            assert fault.suspects and "link" not in fault.suspects, fault
+            continue
+        assert stated and not stated & case.working, fault
+        if len(case.broken) == 1:  # the client's own network is only told apart from its link with a witness
+            assert stated & case.broken or (("client", "here") in case.broken and "link" in fault.suspects), fault
+    assert all(case.connect(*cut) not in ("ok", "certificate") for cut in health.cuts)
+    assert not {("link", *cut) for cut in health.failed_links} & case.working
+    assert all(("dns", cluster) in case.broken for cluster in health.dns_failures)
+    if all(part[0] in ("certificate", "program") or "here" in part for part in case.broken):
+        assert "NET-PARTITION" not in {finding.code for finding in findings}
+    if health.blocked or health.answer == "no":
+        assert any(finding.severity == "error" for finding in findings)
+
+
+def assert_commands_agree(snapshot, findings):
+    """Compare the rows of `check` with the findings and the Ledger line, and return the hops that the line names."""
+    health = read_health(snapshot)
+    checked = {one.cluster: one.trace for one in (*snapshot.checks, *list_revised_checks(snapshot)) if one.trace}
+    assert {one.cluster: one.trace for one in findings if one.trace and one.kind == "Host"} == checked
+    assert health.shut_out_from == sorted(name for name, trace in checked.items() if is_before_address(trace.suspects))
+    for broken in (one for one in health.broken_links if one.check and one.check.trace):
+        trace = checked[broken.state.cluster]
+        assert broken.link.replace("certificate", "pod") == trace.stops_at
+        assert trace.stops_at in trace.suspects
+    (line,) = list_ledger_lines(snapshot)
+    hops = {hop for hop, words in WORDS.items() if words in line.summary}
+    assert hops <= {trace.stops_at for trace in checked.values()}
+    return hops
+
+
+@pytest.mark.parametrize("seeds", [range(300), pytest.param(range(300, 3000), marks=pytest.mark.repeated)])
 def test_causes_fit_all_observations_and_all_commands_agree(seeds):
     named_hops = set()
+    failures = []
     for seed in seeds:
-        snapshot, broken, working = generate(seed)
-        health = read_health(snapshot)
-        for fault in health.faults:
-            path = list_parts(fault.failure.origin, fault.failure.cluster)
-            stated = {part for part in path if part[0] in fault.suspects}
-            assert stated and not stated & working, (seed, broken, fault)
-            if len(broken) == 1:  # the client's own network is only told apart from its link with a witness
-                assert stated & broken or (path[0] in broken and path[1] in stated), (seed, broken, fault)
-        assert all(connect(broken, list_parts(*cut)) != "ok" for cut in health.cuts), seed
-        traces = {one.cluster: one.trace for one in diagnose(snapshot).findings if one.trace and one.kind == "Host"}
-        checked = {one.cluster: one.trace.stops_at for one in snapshot.checks if one.trace}
-        assert {cluster: trace.stops_at for cluster, trace in traces.items()} == checked, seed
-        assert health.shut_out_from == sorted(name for name in traces if is_before_address(traces[name].suspects)), seed
-        assert all(link.link == checked[link.state.cluster] for link in health.broken_links), seed
-        (line,) = list_ledger_lines(snapshot)
-        hops = {hop for hop, words in WORDS.items() if words in line.summary}
-        assert hops <= set(checked.values()), (seed, line.summary)
-        assert not ("cannot reach" in line.summary and checked and len(broken) == 1 and not health.shut_out_from), (
-            seed,
-            line.summary,
-        )
-        named_hops |= hops
+        case = BrokenNetwork(seed)
+        print("seed", seed, case.ledger, case.broken)
+        findings = diagnose(case.snapshot).findings
+        assert_causes_fit(case, findings)
+        named_hops |= assert_commands_agree(case.snapshot, findings)
+        failures += (fault.failure for fault in read_health(case.snapshot).faults)
     assert named_hops == set(HOPS)
+    assert {one.source for one in failures} == {"check", "probe", "relay", "log", "sockets"}
+    assert {one.outcome for one in failures} == {"no-record", "timeout", "refused", "closed", "certificate", "silent"}
 
 
 FAILURE = Observation("probe", "west", "east", "silent", "a.test", "192.0.2.1", 443, TransferSize.HANDSHAKE)
@@ -181,7 +102,7 @@ SUCCESS = replace(FAILURE, outcome="ok")
     ("difference", "suspect"),
     [
         ({"is_new": False}, "link"),
-        ({"age": 20.0}, "link"),
+        ({"age": 30.0}, "link"),
         ({"origin": "north"}, "link"),
         ({"origin": "east"}, "address"),
         ({"address": "192.0.2.2"}, "address"),
@@ -197,13 +118,13 @@ def test_a_different_connection_does_not_clear_a_suspect(difference, suspect):
 
 def test_mixed_results_are_intermittent_unless_the_failure_is_older():
     assert eliminate([FAILURE, SUCCESS])[0].is_intermittent
-    assert eliminate([replace(FAILURE, age=20.0), SUCCESS]) == []
+    assert eliminate([replace(FAILURE, age=30.0), SUCCESS]) == []
 
 
 def test_timeouts_alone_name_both_suspects_instead_of_a_partition():
     snapshot = take(describe(*TWO), HEALTHY)
     for pair in permutations(("maker", "carrier")):
-        snapshot = relay(snapshot, *pair, "no response within 5 s")
+        snapshot = add_relay(snapshot, *pair, "no response within 5 s")
     assert {fault.suspects for fault in read_health(snapshot).faults} == {("link", "program")}
     assert [(one.code, one.command) for one in diagnose(snapshot).findings] == [
         ("LEDGER-OUTAGE", "bevel-tui check net")
@@ -221,14 +142,14 @@ def test_lost_peers_are_no_partition_if_pods_can_connect():
 @pytest.mark.parametrize(("owner", "partner", "is_down"), [("carrier", "maker", True), ("maker", "carrier", False)])
 def test_quorums_decide_after_a_rejected_certificate_even_at_startup(owner, partner, is_down):
     snapshot = take(describe(*TWO), HEALTHY, since=JUST_NOW)
-    snapshot = relay(snapshot, owner, partner, "rejected: self-signed certificate in certificate chain", "unasked")
+    snapshot = add_relay(snapshot, owner, partner, "rejected: self-signed certificate in certificate chain", "unasked")
     assert (read_health(snapshot).answer == "no") == is_down
     assert [(root.code, root.namespace) for root in diagnose(snapshot).roots] == [("TLS-SERVED", f"{owner}-net")]
 
 
 def test_a_tolerated_fault_comes_after_the_one_that_stops_the_ledger():
     snapshot = take(describe(*TWO), HEALTHY, hung=["maker/orderer3", "maker/peer1"])
-    snapshot = relay(snapshot, "carrier", "maker", "rejected: certificate has expired", "unasked")
+    snapshot = add_relay(snapshot, "carrier", "maker", "rejected: certificate has expired", "unasked")
     assert [root.code for root in diagnose(snapshot).roots] == ["TLS-SERVED", "POD-HUNG", "POD-HUNG"]
 
 
@@ -245,20 +166,54 @@ def test_a_connected_chain_works_while_this_machine_is_shut_out(code, answer):
     assert len(diagnose(snapshot).roots) == (1 if answer == "yes" else 2)
 
 
-def test_check_and_diagnose_agree_on_whether_this_machine_is_shut_out():
-    answers = set()
-    for seed in range(100):
-        snapshot, _, _ = generate(seed)
-        snapshot = replace(snapshot, answers=(), ledgers=())  # the rows of `check` do not use what the nodes report
-        causes = {one.cause for one in diagnose(snapshot).findings}
-        for problem in list_check_problems(snapshot.checks):
-            if problem.trace and problem.trace.cause:
-                assert problem.trace.cause in causes, seed
-                answers.add(is_before_address(problem.trace.suspects))
-    assert answers == {True, False}
+def fail_one_way(error):
+    """Return a snapshot in which all checks pass, and only carrier's queries to maker fail."""
+    snapshot = add_relay(add_relay(take(describe(*TWO), HEALTHY), "maker", "carrier"), "carrier", "maker", error)
+    peers = list_peers(snapshot.networks[0]).values()
+    return replace(snapshot, checks=tuple(check for peer in peers for check in check_from_here(set(), peer)))
+
+
+@pytest.mark.parametrize(
+    ("counts", "code", "reason"),
+    [
+        (ConnectionCounts(4), "LEDGER-REQUESTS", "requests from the peers of carrier to those of maker are timing out"),
+        (ConnectionCounts(4, 1), "NET-PARTITION", "packets between west and east are being lost"),
+        (ConnectionCounts(4, 1, (443,)), "NET-PARTITION", "cluster west cannot reach east"),
+    ],
+)
+def test_sockets_tell_a_slow_response_from_lost_packets(counts, code, reason):
+    snapshot = add_sockets(fail_one_way("no response within 5 s"), "west", "east", counts)
+    assert read_health(snapshot).organizations["carrier"].reason == reason
+    assert [(root.code, root.severity) for root in diagnose(snapshot).roots] == [(code, "error")]
+
+
+@pytest.mark.parametrize(("age", "code"), [(5, "LEDGER-REQUESTS"), (90, "NET-PARTITION")])
+def test_only_a_current_probe_rules_out_a_partition(age, code):
+    snapshot = fail_one_way("dial tcp 203.0.113.1:443: i/o timeout")
+    passed = probe("west", list_peers(snapshot.networks[0])["east"]).model_copy(update={"checked_at": NOW - age})
+    assert [root.code for root in diagnose(replace(snapshot, checks=(*snapshot.checks, passed))).roots] == [code]
+
+
+@pytest.mark.parametrize(
+    ("error", "reason"),
+    [
+        ("no membership", "the nodes in east and west are not connected to each other"),
+        ("dial tcp 203.0.113.1:443: i/o timeout", "clusters east and west cannot reach each other"),
+        ("lookup peer0.maker-net.east.example.test on 10.96.0.10:53: no such host", "DNS lookups are failing in west"),
+        ("Client TLS handshake failed after 2ms with error: x509: expired remoteaddress=203.0.113.1:443",
+         "the peers cannot see each other, so chaincode assets on channel allchannel has too few endorsers"),
+    ],
+)  # fmt: skip
+def test_a_logged_error_explains_lost_peers_but_breaks_no_working_network(error, reason):
+    peers = list_peers(describe(*TWO))
+    for pages, expected in ((CUT, reason), (HEALTHY, "")):
+        snapshot = replace(take(describe(*TWO), pages), checks=tuple(check_from_here(set(), peers["east"])))
+        assert read_health(add_log_line(snapshot, peers["west"], error)).reason == expected
 
 
 def test_a_verified_peer_with_peers_outweighs_the_roots_in_its_own_msp():
-    snapshot = relay(take(describe(*TWO), HEALTHY), "carrier", "maker", "unable to get issuer certificate", "unasked")
+    snapshot = add_relay(
+        take(describe(*TWO), HEALTHY), "carrier", "maker", "unable to get issuer certificate", "unasked"
+    )
     checks = check_from_here(set(), list_peers(snapshot.networks[0])["west"])
     assert read_health(replace(snapshot, checks=tuple(checks))).broken_links == ()

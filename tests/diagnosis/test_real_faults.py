@@ -56,7 +56,7 @@ FIRST_CAUSES = {
     "fabric-broadcast-timeout": "CHANGED nodes carrier/peer0",
     "fabric-chaincode-calls-hang": "LEDGER-REQUESTS nodes carrier/peer0",
     "fabric-chaincode-port": "CHANGED nodes supplychain/cc-asset-transfer-basic",
-    "fabric-cut-outward": "NET-PARTITION link west>east",
+    "fabric-cut-outward": "LEDGER-REQUESTS link west>east",
     "fabric-damaged-index": "DATA-BROKEN nodes carrier/peer0",
     "fabric-dead-resolver-after-restart": "POD-RESOLVE nodes carrier/peer0",
     "fabric-hung-chaincode": "POD-HUNG nodes carrier/cc-accounts",
@@ -105,7 +105,7 @@ def test_first_cause(name):
     ("name", "failing_clients", "code"),
     [
         ("fabric-hung-chaincode", {"supplychain", "carrier"}, "POD-HUNG"),
-        ("fabric-cut-outward", {"carrier"}, "NET-PARTITION"),
+        ("fabric-cut-outward", {"carrier"}, "LEDGER-REQUESTS"),  # it has only a timeout, and no sockets or logs
         ("fabric-wrong-tls-secret", {"supplychain", "carrier"}, "TLS-SERVED"),
         ("fabric-wrong-tls-secret-after-start", {"supplychain", "carrier"}, "TLS-SERVED"),
         ("fabric-blocked-port", {"supplychain", "carrier"}, "NET-ANSWER"),
@@ -271,6 +271,6 @@ def test_a_wrong_forwarding_is_not_titled_as_a_wrong_certificate():
     assert (root.code, name_cause(root)) == ("TLS-SERVED", "A hostname cannot be reached")
 
 
-def test_a_blocked_organization_is_listed_while_the_others_are_unknown():
+def test_an_open_connection_does_not_outweigh_an_expired_certificate():
     (line,) = list_ledger_lines(load(SNAPSHOTS["certificate-expired"]))
-    assert (line.facts["answer"], line.facts["not-from"]) == ("unknown", "carrier")
+    assert line.facts["answer"] == "no"

@@ -150,14 +150,14 @@ def test_an_answer_does_not_outlive_a_restart():
 
 
 @pytest.mark.parametrize(("since", "line"), [(4.0, ("failed", "yes", "carrier")), (1.0, ("ok", "yes", ""))])
-def test_a_peer_that_stays_behind_shows_a_cut(since, line):
+def test_a_peer_that_stays_behind_leaves_its_link_unconfirmed(since, line):
     snapshot = take(describe(*TWO), HEALTHY)
     figures = tuple(
         replace(f, height=7, since=since, asked=NOW + since) if f.cluster == "west" else f for f in snapshot.ledgers
     )
     snapshot = replace(snapshot, ledgers=figures)
     assert read_line(snapshot) == line
-    assert evaluate_cluster_links(snapshot) == {("west", "east"): line[0], ("east", "west"): "ok"}
+    assert evaluate_cluster_links(snapshot).get(("west", "east")) == ("ok" if line[0] == "ok" else None)
 
 
 @pytest.mark.parametrize(("check_id", "for_all"), [("route-object", "no"), ("dns-resolves", "unknown")])
@@ -167,6 +167,12 @@ def test_a_broken_way_stops_only_its_own_organization(check_id, for_all):
     one, other = (fail_check(network, check_id, name) for name in ("fund", "bank"))
     assert read_line(replace(snapshot, checks=one)) == ("failed", "yes", "fund")
     assert read_line(replace(snapshot, checks=one + other))[1] == for_all
+
+
+def test_a_blocked_organization_is_listed_while_the_others_are_unknown():
+    network = describe(*TWO)
+    snapshot = replace(take(network, HEALTHY), checks=fail_check(network, "route-object", "carrier"))
+    assert read_line(snapshot) == ("failed", "unknown", "carrier")
 
 
 def test_the_link_nearest_to_the_ledger_is_the_broken_one():
@@ -252,7 +258,8 @@ def relay(snapshot, *requests):
     for node, partner, state in requests:
         organization, release = node.split("/")
         names = (snapshot.networks[0].name, organization, release, "peer")
-        answers.append(ProcessQueryResult(*names, state, "no right", "None/0", partner))
+        detail = "dial tcp 192.0.2.1:443: i/o timeout" if state == "silent" else "no right"
+        answers.append(ProcessQueryResult(*names, state, detail, "None/0", partner))
     return replace(snapshot, answers=snapshot.answers + tuple(answers))
 
 
@@ -277,14 +284,14 @@ def test_organizations_in_one_cluster_can_be_kept_apart():
     snapshot = relay(take(network, fabric_pages(each(1), each(3))), LOST, ("maker/peer0", "carrier", "answers"))
     assert read_line(snapshot) == ("failed", "yes", "carrier")
     assert evaluate_health(snapshot, network).cuts == set()
-    assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"]
+    assert [root.code for root in diagnose(snapshot).roots] == ["LEDGER-REQUESTS"]
 
 
 @pytest.mark.parametrize("state", [{"hung": ["maker/peer1"]}, {"since": JUST_NOW}])
 def test_a_hung_or_starting_partner_proves_no_cut(state):
     snapshot = relay(take(describe(*TWO), HEALTHY, **state), LOST)
     health = evaluate_health(snapshot, snapshot.networks[0])
-    assert (health.cuts, health.unreached, health.organizations["carrier"].answer) == (set(), set(), "unknown")
+    assert (health.cuts, health.faults, health.organizations["carrier"].answer) == (set(), (), "unknown")
 
 
 @pytest.mark.parametrize("check_id", ["route-object", "dns-resolves"])
@@ -292,7 +299,7 @@ def test_a_broken_way_stops_the_senders_that_need_it(check_id):
     network = describe(*TWO)
     snapshot = replace(relay(take(network, HEALTHY), LOST), checks=fail_check(network, check_id, "maker"))
     health = evaluate_health(snapshot, network)
-    assert (health.answer, health.cuts, health.unreached) == ("no", set(), set())
+    assert (health.answer, health.cuts) == ("no", set())
 
 
 def test_a_missing_right_for_the_relay_raises_a_doubt():

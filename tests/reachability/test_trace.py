@@ -13,6 +13,8 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.trace import HopAttempt, PathFacts, PathTrace
 from bevel_tui.views.problems import format_problem, from_check
+from bevel_tui.views.state_labels import strip_styles
+from bevel_tui.views.trace import draw_hops
 
 FACTS = PathFacts(
     "ingress/haproxy", "carrier/peer0", is_forwarded=True, node_ports={443: 30443}, is_traffic_local=True,
@@ -98,6 +100,13 @@ CASES = {
 @pytest.mark.parametrize(("trace", "stop", "cause"), CASES.values(), ids=CASES)
 def test_the_cause_is_at_the_failing_hop_nearest_to_the_node(trace, stop, cause):
     assert (find_stop(trace), explain_trace(trace).cause) == (stop, cause)
+
+
+@pytest.mark.parametrize(("outcome", "mark"), [("certificate", "✓"), ("silent", "-")])
+def test_the_path_marks_only_the_faulty_hop_as_failed(outcome, mark):
+    trace = make_trace(outcome, [here(outcome)], [gateway(outcome)], pod=[node(outcome)])
+    path = strip_styles(draw_hops(attach_trace(FAILURE, trace, "west").trace))
+    assert path == f"DNS ✓  203.0.113.7:443 {mark}  node port 30443 {mark}  gateway {mark}  Service ?  peer0 ✗"
 
 
 def test_untested_hops_keep_the_checks_own_remedy():

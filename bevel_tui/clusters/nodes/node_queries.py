@@ -23,7 +23,7 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.block_hashes import add_block_hashes
 from bevel_tui.diagnosis.health.model import Health
-from bevel_tui.diagnosis.health.partitions import list_suspect_pools
+from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
 from bevel_tui.diagnosis.health.request_errors import SUSPECT_ERROR_COUNT, is_frequent
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
@@ -449,7 +449,7 @@ class _NodeQuerier:
             outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
         names = (self.network.name, node.organization, node.release, node.role)
         return [
-            ProcessQueryResult(*names, one.state, mask_text(one.detail), state.start, *read)
+            ProcessQueryResult(*names, one.state, mask_text(one.detail), state.start, *read, asked=time.time())
             for read, one in outcomes.items()
         ]
 

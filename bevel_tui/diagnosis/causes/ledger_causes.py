@@ -162,7 +162,8 @@ class LedgerCauses:
         if finding.code == PARTITION:
             yield from self._list_suspects(self._list_cut_off_senders(), self._needed_nodes)
         elif finding.code == OUTAGE and self.health.stopped and not self.health.failed_nodes:
-            yield from self._list_suspects(self._needed_nodes, ())
+            far_ends = [state for broken in self.health.broken_links for state in broken.far_ends]
+            yield from self._list_suspects(self._needed_nodes, far_ends)
         for broken in self._list_described_links(finding):
             if broken.link == "dns":
                 continue
@@ -176,8 +177,8 @@ class LedgerCauses:
         return [alike for broken in described for alike in self.health.list_similar_links(broken)]
 
     def _list_cut_off_senders(self) -> list[NodeState]:
-        sources = {source for source, _ in (*self.health.cuts, *self.health.unreached)}
-        return [state for state in self._needed_nodes if {state.cluster, state.node.organization} & sources]
+        sources = {source for source, _ in self.health.cuts} | {loss.source for loss in self.health.packet_losses}
+        return [state for state in self._needed_nodes if state.cluster in sources]
 
     def list_errors(self, findings: Iterable[FindingDraft]) -> list[FindingDraft]:
         """Return the error-level findings that belong to this network."""

@@ -1,28 +1,32 @@
-"""Name the machines at both ends when a connection between two healthy pods times out."""
+"""Locate a connection between two ready pods that times out, and name the machines at both ends."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.health.observations import list_recent_lines
-from bevel_tui.diagnosis.messages.failed_connections import FAILED_DIAL
+from bevel_tui.diagnosis.messages.failed_connections import FAILED_DIAL, classify_connection_error
 from bevel_tui.diagnosis.object_fields import find_service, find_service_pods, is_external, quote
-from bevel_tui.reachability.trace.elimination import ConnectionFault
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.reachability.trace.elimination import HERE, ConnectionFault, Observation, eliminate
+from bevel_tui.reachability.trace.policies import PolicySet
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Clue, FindingDraft
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.trace import Suspect
 
 
-def name_machines(finding: FindingDraft, client: PathPod) -> Clue | None:
+def name_machines(finding: FindingDraft, client: PathPod, nodes: Sequence[NodeState]) -> Clue | None:
     """Locate a timeout between `client` and ready pods in its cluster. Otherwise, return None."""
     errors = [(finding.facts.quotation, 0.0)]
     if finding.code == "LEDGER-REQUESTS":  # counters show that requests fail, but only the log shows why
         errors += list_recent_lines(client.cluster, client.pod.namespace, client.pod.name)
-    return next(filter(None, (_explain_error(finding, client, error, age) for error, age in errors)), None)
+    return next(filter(None, (_explain_error(finding, client, nodes, error, age) for error, age in errors)), None)
 
 
 def explain_hairpin(outage: FindingDraft, faults: Sequence[ConnectionFault]) -> Clue | None:
@@ -30,7 +34,7 @@ def explain_hairpin(outage: FindingDraft, faults: Sequence[ConnectionFault]) -> 
     lost = [
         one.failure
         for one in faults
-        if one.suspects == ("link",) and one.failure.address and one.failure.outcome != "refused"
+        if one.suspects == ("link",) and one.failure.address and one.failure.outcome in ("timeout", "unreachable")
     ]
     if not lost or any(one.origin != one.cluster for one in lost):
         return None
@@ -42,7 +46,9 @@ def explain_hairpin(outage: FindingDraft, faults: Sequence[ConnectionFault]) -> 
     )
 
 
-def _explain_error(finding: FindingDraft, client: PathPod, error: str, age: float) -> Clue | None:
+def _explain_error(
+    finding: FindingDraft, client: PathPod, nodes: Sequence[NodeState], error: str, age: float
+) -> Clue | None:
     lost = FAILED_DIAL.search(error)
     if lost is None or lost["refused"] or not client.pod.is_ready:
         return None
@@ -54,30 +60,56 @@ def _explain_error(finding: FindingDraft, client: PathPod, error: str, age: floa
     is_relayed = finding.kind == "Ledger" and servers[0].namespace not in (client.pod.namespace, "kube-system")
     if is_outdated or is_relayed:
         return None
-    from bevel_tui.reachability.trace.explain import advise_on_pod_network  # a healthy `status` does not need it
-
     source = client.pod.pod_spec.node_name
     targets = sorted({server.pod_spec.node_name for server in servers})
     cause = (
         f"Connections from {client.name} on machine {source} to pod {servers[0].name} on {join_names(targets, most=3)} "
         "get no response, although both pods are ready."
     )
-    if source in targets:
-        remedy = f"Check NetworkPolicies, and the firewall, kube-proxy and the network plugin on {source}."
-    elif lost["host"] != servers[0].status.text("podIP"):  # a log cannot tell a Service from the pod behind it
-        remedy = (
-            f"Check that kube-proxy (or its replacement) runs on {source}, because the connection uses a Service, and that "
-            f"NetworkPolicies allow it. If so: {advise_on_pod_network([source], targets)}"
-        )
-    else:
-        remedy = f"{advise_on_pod_network([source], targets)} If other traffic works, check NetworkPolicies."
+    failure = Observation(
+        "log", client.pod.name, client.cluster.cluster, "timeout", lost["host"], age=age, error=lost[0]
+    )
+    remedy = _advise_on_suspects(client, servers, int(lost["port"]), _list_suspects(failure, servers, nodes))
     if lost["port"] == "53":  # CoreDNS is also silent while it waits for another name server
         cause = f"The cluster's DNS on {join_names(targets, most=3)} is ready, but is not answering {client.name} on machine {source}."
         remedy = f"`bevel-tui check` shows whether CoreDNS can reach its upstream name servers. If it can: {remedy}"
-    else:
-        remedy += " Also check the server's port and TLS settings."
+    elif classify_connection_error(f"dial tcp {lost[0]}") == "silent":  # gRPC also hides a failed handshake this way
+        remedy += " If connections do open, compare the TLS settings at both ends."
     command = kubectl(servers[0].namespace, "get pods,networkpolicies -o wide")
     return Clue(cause, Remedy(remedy, command), Basis.TRACE, evidence=(quote(lost[0]),), is_cause=True)
+
+
+def _list_suspects(failure: Observation, servers: Sequence[Pod], nodes: Sequence[NodeState]) -> tuple[Suspect, ...]:
+    """Test the parts of a path within one cluster against the direct queries of its server."""
+    is_direct = failure.host == servers[0].status.text("podIP")
+    failure = replace(failure, narrowed_to=("link", "pod") if is_direct else ("service", "link", "pod"))
+    responding = {(one.cluster, one.node.namespace, one.pod) for one in nodes if one.has_answered}
+    observations = [failure]
+    if all((failure.cluster, server.namespace, server.name) in responding for server in servers):
+        observations.append(Observation("check", HERE, failure.cluster, "ok", entry="pod", narrowed_to=("pod",)))
+    return eliminate(observations)[0].suspects
+
+
+def _advise_on_suspects(client: PathPod, servers: Sequence[Pod], port: int, suspects: Sequence[Suspect]) -> str:
+    from bevel_tui.reachability.trace.explain import advise_on_pod_network  # a healthy `status` does not need it
+
+    source = client.pod.pod_spec.node_name
+    targets = {server.pod_spec.node_name for server in servers}
+    remedy = advise_on_pod_network([source], targets)
+    if source in targets:
+        remedy = f"Check the firewall and the network plugin on {source}."
+    policies = PolicySet(client.cluster.of("NetworkPolicy")).list_blocking(client.pod, servers[0], port)
+    if policies:
+        remedy = f"Check that NetworkPolicy {join_names(policies, most=3)} allows the connection. If it does: {remedy}"
+    if "pod" in suspects:
+        remedy += " Check that the server listens on this port."
+    if "service" not in suspects:
+        return remedy
+    return (
+        "Either the Service or the pod network loses the connection. To find out, connect from the client's pod to the "
+        f"server's pod address. If that works, check the Service's port, and that kube-proxy (or its replacement) runs on "
+        f"{source}. Otherwise: {remedy}"
+    )
 
 
 def _list_pods_at(cluster: ClusterSnapshot, host: str, own_namespace: str | None) -> list[Pod]:

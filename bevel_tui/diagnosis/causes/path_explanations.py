@@ -74,7 +74,7 @@ def _locate_lost_connection(ledger: LedgerCauses, root: FindingDraft) -> Clue | 
     for client in ledger.pods:
         name = client.state.node.release if client.state and root.kind == "Ledger" else client.pod.name
         if (root.cluster, root.namespace, root.name) == (client.cluster.cluster, client.pod.namespace, name):
-            return name_machines(root, client)
+            return name_machines(root, client, ledger.health.nodes)
     return None
 
 

@@ -71,10 +71,11 @@ def list_path_nodes(health: Health) -> list[NodeState]:
         states += (state for state in health.nodes if state.node.role in VOTER_ROLES)
     for broken in sort_links(health):
         states += (broken.state, *broken.far_ends)
-    separated = {name for pair in (*health.cuts, *health.unreached) for name in pair}
+    separated = {name for pair in health.cuts for name in pair}
     separated.update(loss.source for loss in health.packet_losses)
-    states += (state for state in health.nodes if {state.cluster, state.node.organization} & separated)
-    states += health.stuck_pools
+    states += (state for state in health.nodes if state.cluster in separated)
+    unresolved = (state for state in health.nodes if state.cluster in health.dns_failures)
+    states += (*unresolved, *health.stuck_pools)
     states += (state for state in health.nodes if state.is_unreachable)
     return list({state.node: state for state in states}.values())
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import permutations
 
+from bevel_tui.diagnosis.health.failed_relays import add_relay_links, find_unreached
 from bevel_tui.diagnosis.health.lost_clusters import name_lost_cluster
 from bevel_tui.diagnosis.health.model import (
     DISABLING,
@@ -18,18 +18,10 @@ from bevel_tui.diagnosis.health.model import (
     rank_availability,
 )
 from bevel_tui.diagnosis.health.observations import list_observations
-from bevel_tui.diagnosis.health.packet_loss import find_packet_losses, has_intermittent_relays
-from bevel_tui.diagnosis.health.partitions import (
-    add_splits,
-    count_seen,
-    describe_split,
-    find_unreached,
-    has_recent_block,
-    is_connected_to_all,
-    list_peer_reports,
-    observe_peers,
-)
+from bevel_tui.diagnosis.health.packet_loss import find_packet_losses, is_only_lossy
+from bevel_tui.diagnosis.health.partitions import add_cuts, describe_split
 from bevel_tui.diagnosis.health.paths import PathEvaluator, list_ledger_failures, list_other_ledgers
+from bevel_tui.diagnosis.health.peer_counts import count_seen, list_connected_clusters, list_peer_reports
 from bevel_tui.diagnosis.health.quorum_health import YES, ServiceEvaluator, describe_unqueried
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
@@ -82,20 +74,18 @@ def evaluate_cluster_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
         for channel in health.channels.keys() - {voters.channel for voters in network.voters if voters.strangers}:
             reports = list_peer_reports(health.nodes, channel)
             if count_seen(reports) == len(reports):  # a higher count would include nodes in unknown clusters
-                current = (report for report in reports if has_recent_block(shape, report))
-                clusters = {
-                    report.source.cluster for report in current if is_connected_to_all(report, reports, health.nodes)
-                }
-                working.update(permutations(clusters, 2))
+                working.update(list_connected_clusters(shape, health.nodes, channel))
         unconfirmed.update(_list_unconfirmed_links(health))
     return dict.fromkeys(working - unconfirmed, "ok") | dict.fromkeys(broken, "failed")
 
 
 def _list_unconfirmed_links(health: Health) -> set[tuple[str, str]]:
-    """Return the (from, to) pairs of clusters between which nodes forwarded requests, but never got a response."""
+    """Return the (from, to) pairs of clusters in which nodes wait for blocks or responses, and none got through."""
     clusters = {state.node.organization: state.cluster for state in health.nodes}
     relays = [(state.cluster, one) for state in health.nodes for one in state.relayed if one.partner in clusters]
     tried = {(source, clusters[one.partner]) for source, one in relays}
+    stuck = {broken.state.cluster for broken in health.broken_links if broken.link == "blocks"}
+    tried.update((source, target) for source in stuck for target in clusters.values())
     return tried - {(source, clusters[one.partner]) for source, one in relays if one.state == "answers"}
 
 
@@ -156,21 +146,17 @@ def _use_listed_voters(network: NetworkFacts, shape: LedgerShape, service: Servi
 def _evaluate_paths(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> Health:
     health = replace(health, broken_links=tuple(PathEvaluator(snapshot, network, shape, health).find_broken_links()))
     observations = list(list_observations(snapshot, network, shape, health))
-    # Nodes of different ledgers reject each other even if the link works, and those on a joined chain don't need it.
-    needs_links = not list_other_ledgers(snapshot) and not health.is_joined
-    observations += observe_peers(snapshot, health, shape) if needs_links else ()
     health = replace(health, faults=tuple(eliminate(observations)))
     if health.shut_out_from:  # those checks say nothing about the ledger, and may hide another broken link
         health = replace(
             health, broken_links=tuple(PathEvaluator(snapshot, network, shape, health).find_broken_links())
         )
-    unreached = find_unreached(observations)
     health = replace(health, packet_losses=tuple(find_packet_losses(snapshot, network, health)))
-    if health.packet_losses and has_intermittent_relays(health.nodes):
-        unreached = frozenset()  # the link is lossy rather than cut, so a lost request proves nothing
-    if needs_links:
-        health = add_splits(snapshot, health, unreached)
-    health = _evaluate_services(snapshot, shape, health, unreached)
+    # Nodes of different ledgers reject each other even if the link works, and those on a joined chain don't need it.
+    if not list_other_ledgers(snapshot) and not health.is_joined:
+        health = add_cuts(snapshot, shape, health, observations)
+    unreached = frozenset() if is_only_lossy(health) else find_unreached(observations)
+    health = add_relay_links(_evaluate_services(snapshot, shape, health, unreached), unreached)
     return replace(health, tolerated=tuple(_list_tolerated_nodes(shape, health)))
 
 

@@ -64,6 +64,7 @@ class BrokenLink:
     - `step`: the step at which client requests fail.
     - `is_refusal`: the node rejects these requests immediately.
     - `host`, `check`: set if a check detected the fault.
+    - `fault`: set if a forwarded query detected it.
     """
 
     link: Link
@@ -78,6 +79,7 @@ class BrokenLink:
     is_refusal: bool = False
     host: str = ""
     check: CheckResult | None = field(default=None, repr=False)
+    fault: ConnectionFault | None = field(default=None, repr=False)
 
     @property
     def is_at_ingress(self) -> bool:
@@ -135,8 +137,9 @@ class Health:
     - `failed_nodes`: the failed nodes that these services need.
     - `tolerated`: the failed nodes that no quorum and no organization depends on.
     - `faults`: the failed connections, each with the suspects that fit all observations.
-    - `cuts`: the directions in which clusters cannot connect.
-    - `unreached`: pairs of organizations whose nodes cannot connect, although nothing else on that path is broken.
+    - `cuts`: the directions in which the nodes of one cluster have no connection to those of another.
+    - `failed_links`: the `cuts` in which a connection was seen to fail between the clusters.
+    - `has_unused_links`: nodes have lost their peers in another cluster, although new connections arrive there.
     - `dns_failures`: the clusters whose nodes have lost contact and cannot resolve names.
     - `stuck_pools`: the nodes whose transactions are not included in blocks, because a link that appears to work is
       dropping their messages.
@@ -161,7 +164,8 @@ class Health:
     tolerated: tuple[NodeState, ...] = field(default=(), repr=False)
     faults: tuple[ConnectionFault, ...] = field(default=(), repr=False)
     cuts: frozenset[Direction] = frozenset()
-    unreached: frozenset[Partners] = frozenset()
+    failed_links: frozenset[Direction] = frozenset()
+    has_unused_links: bool = False
     dns_failures: tuple[str, ...] = ()
     stuck_pools: tuple[NodeState, ...] = field(default=(), repr=False)
     packet_losses: tuple[PacketLoss, ...] = ()
@@ -194,8 +198,8 @@ class Health:
 
     @property
     def is_split(self) -> bool:
-        """Whether some nodes cannot connect to others."""
-        return bool(self.cuts or self.unreached)
+        """Whether the nodes of some clusters are apart."""
+        return bool(self.cuts)
 
     @property
     def shut_out_from(self) -> list[str]:

@@ -1,21 +1,25 @@
-"""Collect what a snapshot shows about a network's connections, from checks, probe pods, relayed queries and logs.
+"""Collect what a snapshot shows about a network's connections, from checks, probe pods, relayed queries, logs and sockets.
 
 Observations are derived from the stored results, so old snapshots have them too.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.packet_loss import list_gateway_addresses
 from bevel_tui.diagnosis.health.paths import list_client_endpoints
+from bevel_tui.diagnosis.health.peer_counts import list_connected_clusters
 from bevel_tui.diagnosis.indexes import group_pairs
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import find_age
 from bevel_tui.diagnosis.messages.failed_connections import FAILED_DIAL, classify_connection_error
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
-from bevel_tui.reachability.trace.elimination import HERE, Observation, TransferSize, eliminate, list_traced_suspects
+from bevel_tui.reachability.trace.elimination import HERE, Observation, TransferSize
 from bevel_tui.reachability.trace.failures import read_outcome
+from bevel_tui.reachability.trace.hops import list_traced_suspects
 from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.trace import LOOKUP_FAILURES, UNCONNECTED, HopOutcome
@@ -32,43 +36,59 @@ _PROBE_OUTCOMES: tuple[dict[str, HopOutcome], ...] = (
     {"ok": "ok", "timeout": "silent", "closed": "closed", "other": "certificate"},
 )
 _MAX_LOG_AGE_SECONDS = 60.0
+#: [Go: net/net.go; Fabric: internal/pkg/comm/creds.go]
+_FAILED_LOOKUP = LazyRegex(r"\blookup (?P<host>[\w.-]{1,253}) on \S{1,60}: [^\"]{1,200}")
+_FAILED_HANDSHAKE = LazyRegex(
+    r"Client TLS handshake failed .{1,600} remoteaddress=(?P<host>[\d.]{7,15}):(?P<port>\d{1,5})"
+)
 
 
 def list_observations(
     snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health
 ) -> Iterator[Observation]:
     """Yield the observations of one network. `health` must already contain the nodes and their broken links."""
-    yield from _read_checks(snapshot.checks, [(one.host, one.port) for one in network.endpoints])
+    gateways: dict[str, str] = {}
+    for name in network.clusters:
+        gateways |= dict.fromkeys(list_gateway_addresses(snapshot, network, name), name)
+    yield from _read_checks(snapshot, [(one.host, one.port) for one in network.endpoints])
+    yield from _read_sockets(snapshot, gateways)
     for state in health.nodes:
-        yield from (
-            _read_relay(shape, health.nodes, state, one) for one in list_conclusive_relays(snapshot, health, state)
-        )
-        yield from _read_log(snapshot, network, state)
+        for answer in list_conclusive_relays(snapshot, health, state):
+            yield replace(_read_relay(shape, health.nodes, state, answer), age=_find_age(snapshot, answer.asked))
+        yield from _read_log(snapshot, network, state, gateways)
+    for channel in () if health.is_joined else health.channels:
+        connected = list_connected_clusters(shape, health.nodes, channel)
+        yield from (Observation("peers", *direction, "ok", is_new=False) for direction in connected)
     for broken in health.broken_links:
         if broken.link == "chaincode" and not broken.is_refusal:  # a stuck call also holds up the peer's other requests
             stall = Observation("counters", broken.state.cluster, broken.state.cluster, "silent", error=broken.error)
             yield replace(stall, organizations=(broken.state.node.organization,), narrowed_to=("program",))
 
 
-def reconcile_checks(results: Sequence[CheckResult]) -> list[CheckResult]:
-    """Return the results, without blaming a public address for this machine's failure if probe pods have cleared it."""
-    from bevel_tui.reachability.trace.explain import attach_trace  # only needed after a failure
-
-    targets = {split_target(one.target) for one in results if one.id in _CHECK_SIZES}
-    reconciled = list(results)
-    for fault in eliminate(list(_read_checks(results, [(host, port) for host, port in targets if port]))):
-        check = fault.failure.check
-        if fault.is_local and check and check.trace and not check.trace.facts.policies_before_gateway:
-            reconciled[results.index(check)] = attach_trace(check, replace(check.trace, suspects=fault.suspects), None)
-    return reconciled
+def _find_age(snapshot: Snapshot, time: float | None) -> float:
+    return 0.0 if time is None else max(snapshot.taken - time, 0.0)
 
 
-def _read_checks(checks: Sequence[CheckResult], endpoints: Sequence[tuple[str, int]]) -> Iterator[Observation]:
-    for check in checks:
+def _read_checks(snapshot: Snapshot, endpoints: Sequence[tuple[str, int]]) -> Iterator[Observation]:
+    for check in snapshot.checks:
+        age = _find_age(snapshot, check.checked_at)
         if check.id == "cluster-path":
-            yield from _read_probe(check, endpoints)
+            yield from (replace(one, age=age) for one in _read_probe(check, endpoints))
         elif check.id in _CHECK_SIZES and check.vantage == HERE:
-            yield from _read_check(check)
+            yield from (replace(one, age=age) for one in _read_check(check))
+        elif (outcome := read_outcome(check)) in LOOKUP_FAILURES:
+            yield Observation("check", HERE, check.cluster, outcome, check.target, age=age, error=check.summary)
+
+
+def _read_sockets(snapshot: Snapshot, gateways: Mapping[str, str]) -> Iterator[Observation]:
+    """Yield the connections to gateways that the nodes' kernels keep trying to open."""
+    for cluster in snapshot.clusters:
+        for address, counts in cluster.measurements.connections.items():
+            for port in counts.unanswered_ports if address in gateways else ():
+                error = f"connection attempts to {address}:{port} get no response"
+                yield Observation(
+                    "sockets", cluster.cluster, gateways[address], "timeout", address=address, port=port, error=error
+                )
 
 
 def _read_check(check: CheckResult) -> Iterator[Observation]:
@@ -158,21 +178,28 @@ def list_recent_lines(cluster: ClusterSnapshot, namespace: str | None, pod: str)
                 yield line, age
 
 
-def _read_log(snapshot: Snapshot, network: NetworkFacts, state: NodeState) -> Iterator[Observation]:
-    """Yield the failed connections to the network's public names and addresses in a node's recent log."""
+def _read_log(
+    snapshot: Snapshot, network: NetworkFacts, state: NodeState, gateways: Mapping[str, str]
+) -> Iterator[Observation]:
+    """Yield the latest failure of each connection to a public name or address in a node's recent log."""
     cluster = snapshot.cluster(state.cluster)
+    seen = set()
     for line, age in list_recent_lines(cluster, state.node.namespace, state.pod) if cluster else ():
-        match = FAILED_DIAL.search(line)
+        lookup = _FAILED_LOOKUP.search(line)
+        dial = FAILED_DIAL.search(line)
+        match = lookup or dial or _FAILED_HANDSHAKE.search(line)
         if match is None:
             continue
         name = match["host"]
-        outcome = classify_connection_error(f"dial tcp {match[0]}")
-        logged = Observation(
-            "log", state.cluster, "", outcome, port=int(match["port"]), age=max(age, 1.0), error=match[0]
-        )
-        for endpoint in network.endpoints:
-            if (endpoint.host, endpoint.port) == (name, logged.port):
-                yield replace(logged, cluster=endpoint.cluster, host=name)
-        for check in snapshot.checks:
-            if (check.id, split_target(check.target)) == ("tcp-connect", (name, logged.port)):
-                yield replace(logged, cluster=check.cluster, address=name)
+        port = 0 if lookup else int(match["port"])
+        outcome = classify_connection_error(f"dial tcp {match[0]}" if dial else match[0])
+        if (name, port, outcome) in seen:
+            continue
+        seen.add((name, port, outcome))
+        size = TransferSize.CONNECTION if outcome in UNCONNECTED else TransferSize.HANDSHAKE
+        logged = Observation("log", state.cluster, "", outcome, port=port, size=size, age=age, error=match[0])
+        if name in gateways:
+            yield replace(logged, cluster=gateways[name], address=name)
+        else:
+            targets = {one.cluster for one in network.endpoints if one.host == name and port in (0, one.port)}
+            yield from (replace(logged, cluster=target, host=name) for target in targets)

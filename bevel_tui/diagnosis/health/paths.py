@@ -99,8 +99,6 @@ class PathEvaluator:
         checked = self._find_failed_check(state)
         if checked and checked.check and checked.check.code not in WRONG_CERTIFICATE:
             checked = None
-        if checked and checked.check and checked.check.code == "tls-expired" and self._is_trusted_by_partners(state):
-            return None  # expiry needs no restart, so open connections keep working
         errors = [
             one.detail for one in state.relayed if one.state == "unasked" and INVALID_CERTIFICATE.search(one.detail)
         ]

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Container, Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
 from bevel_tui.diagnosis.health.joined_chain import evaluate_following
 from bevel_tui.diagnosis.health.lost_clusters import list_expected_peers
 from bevel_tui.diagnosis.health.model import (
@@ -22,12 +23,11 @@ from bevel_tui.diagnosis.health.model import (
     join_node_names,
     rank_availability,
 )
-from bevel_tui.diagnosis.health.partitions import (
+from bevel_tui.diagnosis.health.partitions import describe_dns_failures, describe_split
+from bevel_tui.diagnosis.health.paths import list_other_ledgers
+from bevel_tui.diagnosis.health.peer_counts import (
     NodeReport,
     count_seen,
-    describe_cuts,
-    describe_dns_failures,
-    describe_failed_relays,
     group_by_cluster,
     list_missed,
     list_peer_reports,
@@ -35,7 +35,6 @@ from bevel_tui.diagnosis.health.partitions import (
     list_suspect_pools,
     list_unconfirmed_partners,
 )
-from bevel_tui.diagnosis.health.paths import list_other_ledgers
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.reachability.channel_health import LATENESS
@@ -182,7 +181,7 @@ class ServiceEvaluator:
         own_cuts = [cut for cut in self._cuts if cluster in cut]
         consensus = service if service.kind == "consensus" else self._consensus.get(service.channel, service)
         if own_cuts and not (service.quorum.is_met(reachable) and consensus.quorum.is_met(reachable)):
-            return Availability("no", self._dns_failure or describe_cuts(own_cuts))
+            return Availability("no", describe_split(self._health, cluster))
         return (
             YES if service.kind == "consensus" else self._evaluate_partners(service, organization, cluster, reachable)
         )
@@ -327,7 +326,7 @@ class ServiceEvaluator:
                 return YES
             return self._report_unknown(service, self._ready, self._describe_unknown_voters(service))
         if not any(service.quorum.is_met(self._list_reachable(voter.cluster)) for voter in self.list_states(service)):
-            return Availability("no", self._dns_failure or describe_cuts(self._cuts))
+            return Availability("no", describe_split(self._health))
         if not self._is_ordering(service):
             return self._evaluate_stalled_consensus(service)
         return Availability("unknown", describe_stuck_pools(self.stuck_pools)) if self.stuck_pools else YES

@@ -20,7 +20,7 @@ _REASON = "no trace was recorded; `bevel-tui check` runs one"
 def infer_trace(snapshot: Snapshot, result: CheckResult, suspects: tuple[Suspect, ...] = ()) -> CheckResult:
     """Add a trace to a failed check if its error, shared by all hostnames on its port, points to the public address.
 
-    `suspects` are those that all observations have left. They refine a trace that stops at that address.
+    `suspects` are those that all observations have left. They replace those that a trace has found by itself.
     """
     outcome = read_outcome(result)
     cluster = snapshot.cluster(result.cluster)
@@ -31,7 +31,7 @@ def infer_trace(snapshot: Snapshot, result: CheckResult, suspects: tuple[Suspect
     from bevel_tui.reachability.trace.layout import PathLayout, PathObjects
 
     if result.trace is not None:
-        is_refined = is_before_address(suspects) or (suspects and result.trace.stops_at == "address")
+        is_refined = is_before_address(suspects) or result.trace.stops_at in suspects
         trace = replace(result.trace, suspects=suspects)
         return attach_trace(result, trace, cluster.context or cluster.cluster) if is_refined else result
     host, port = split_target(result.target)

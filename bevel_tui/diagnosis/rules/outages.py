@@ -14,8 +14,9 @@ from itertools import chain
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.health import joined_chain
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.failed_relays import advise_on_relay, list_unexplained_relays
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, join_node_names
-from bevel_tui.diagnosis.health.partitions import describe_failed_relays, describe_split, list_unexplained_relays
+from bevel_tui.diagnosis.health.partitions import describe_split
 from bevel_tui.diagnosis.health.quorum_health import describe_stuck_pools
 from bevel_tui.diagnosis.health.request_errors import CHECK_CHAINCODE
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -24,14 +25,13 @@ from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_pro
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
-from bevel_tui.reachability.trace.elimination import ConnectionFault
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import Clue, Facts, FindingDraft
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.trace import LOOKUP_FAILURES, LOST, UNCONNECTED
+from bevel_tui.records.trace import LOOKUP_FAILURES, UNCONNECTED, HopOutcome
 
 HUNG = "POD-HUNG"
 PARTITION = "NET-PARTITION"
@@ -65,9 +65,12 @@ _RESTORE_CERTIFICATE = (
     "If it has expired, run `bevel-tui renew`. Otherwise, put the certificate and key from the organization's CA back into "
     "the node's TLS Secret, for example from a backup, and restart the pod. To list the certificates, run:"
 )
-_LINK_OR_PEER = (
-    "Either the connection between the peers is losing packets, or a peer is too slow to respond. If a new connection "
-    "from a pod works, read the peers' logs, and otherwise follow the result of that test. To run it:"
+_LINK_OR_NODES = (
+    "Either a firewall or a route between the clusters blocks their connections, or the nodes reject or no longer "
+    "dial each other, which their logs would show."
+)
+_LOST_PEERS = (
+    "Read the nodes' logs for rejected certificates or identities, and restart a node that has lost its peers."
 )
 _STOP_ORDERERS = (
     "Stop all clients and the orderers now: new blocks fork the channel, and orderers cannot fetch blocks from peers. "
@@ -117,7 +120,8 @@ def report_health(snapshot: Snapshot) -> Iterator[FindingDraft]:
     for network in snapshot.networks:
         health = evaluate_health(snapshot, network)
         yield from _report_links(snapshot, network, health)
-        yield from _report_failed_relays(network, health)
+        relay_findings = list(_report_failed_relays(health))
+        yield from relay_findings
         if health.is_split:
             yield _report_partition(network, health)
         elif health.stuck_pools:
@@ -126,6 +130,8 @@ def report_health(snapshot: Snapshot) -> Iterator[FindingDraft]:
             yield _report_packet_loss(network, health)
         elif health.stopped or (health.answer == "no" and any(one.link != "download" for one in health.broken_links)):
             yield _report_outage(network, health)
+        elif health.blocked and not (health.broken_links or relay_findings):
+            yield _report_blocked_organization(network, health)
         if health.has_grown_rounds and not (health.stuck_pools or health.packet_losses or health.unknown_voters):
             yield _report_rounds(network, health)
 
@@ -242,7 +248,10 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     state = broken.state
     code, remedy, subcommand = _LINK_REMEDIES[broken.link]
     clause = broken.reason if code in {"LEDGER-REQUESTS", "LEDGER-AHEAD", "LEDGER-FORK"} else f"Node {broken.reason}"
-    if broken.is_refusal or broken.step in {"ordering", "commit"}:
+    if broken.fault:
+        remedy = advise_on_relay(broken.fault)
+        subcommand = "check"
+    elif broken.is_refusal or broken.step in {"ordering", "commit"}:
         remedy, subcommand = _STEP_REMEDIES.get(broken.step, (remedy, subcommand))
     elif broken.link == "channel" and state.find_figures(
         broken.channels[0]
@@ -307,7 +316,18 @@ def _list_logged_problems(snapshot: Snapshot, state: NodeState) -> list[str]:
     return [line for key, log in logs if key.startswith(prefix) for line in log if is_problem_line(line)]
 
 
-def _report_failed_relays(network: NetworkFacts, health: Health) -> Iterator[FindingDraft]:
+def _report_blocked_organization(network: NetworkFacts, health: Health) -> FindingDraft:
+    """Report an organization that cannot send transactions, although each of its nodes works."""
+    organization = health.blocked[0]
+    nodes = [state for state in health.nodes if state.node.organization == organization]
+    place = max(nodes, key=lambda state: state.node.role == "peer")
+    clause = f"clients of {organization} cannot send transactions: {health.organizations[organization].reason}"
+    remedy = f"{_LOST_PEERS} {_SUGGEST_CHECK}"
+    command = bevel_tui_command(network.name, "check")
+    return _report_at(place, "LEDGER-REQUESTS", place.node.release, clause, remedy, command, _list_node_evidence(nodes))
+
+
+def _report_failed_relays(health: Health) -> Iterator[FindingDraft]:
     """Report the relayed queries that failed for a reason other than a lost connection, once for each reason."""
     errors = {(*one.failure.organizations, one.failure.error): one for one in list_unexplained_relays(health)}
     findings = []
@@ -329,47 +349,23 @@ def _report_failed_relays(network: NetworkFacts, health: Health) -> Iterator[Fin
             findings.append(
                 report("CERT-UNKNOWN", cause, "Compare the certificate at that address with the channel's TLS CA.")
             )
-        elif (
-            "program" in fault.suspects
-            and answer.organization in health.blocked
-            and not (health.stopped or health.is_split)
-        ):
-            clause = describe_failed_relays(health, [(answer.organization, answer.partner)])
-            command = bevel_tui_command(network.name, "check")
-            findings.append(
-                _report_at(
-                    state,
-                    "LEDGER-REQUESTS",
-                    state.node.release,
-                    clause,
-                    _advise_on_timeouts(health),
-                    command,
-                    [answer.detail],
-                )
-            )
     yield from {finding.code: finding for finding in findings}.values()
 
 
-def _advise_on_timeouts(health: Health) -> str:
-    if any("link" in fault.suspects for fault in list_unexplained_relays(health)):
-        return _LINK_OR_PEER
-    return "New connections work, so a peer is too slow to respond. Check the peers' logs and load. To query each chaincode, run:"
-
-
 def _report_partition(network: NetworkFacts, health: Health) -> FindingDraft:
-    """Report a network partition. Only a failed connection suggests a firewall."""
-    clusters = {state.node.organization: state.cluster for state in health.nodes}
-    directions = health.cuts or {(clusters[source], clusters.get(target)) for source, target in health.unreached}
-    involved = set(chain(*directions))
-    sources = Counter(source for source, _ in directions)
+    """Report clusters whose nodes are apart. Only a failed connection rules out the nodes themselves."""
+    involved = set(chain(*health.cuts))
+    sources = Counter(source for source, _ in health.cuts)
     nodes = [state for state in health.nodes if state.cluster in involved]
     reporting = [state for state in reversed(nodes) if state.figures or state.relayed]
     place = max(reporting, key=lambda state: sources[state.cluster])
-    probes = (fault for fault in health.faults if fault.failure.source == "probe")
-    remedy = _advise_on_partition(nodes, [*list_unexplained_relays(health), *probes])
+    faults = (fault for fault in health.faults if fault.is_between_clusters)
+    failures = [fault.failure for fault in faults if fault.failure.direction in health.failed_links]
+    remedy = _advise_on_partition(nodes, {failure.outcome for failure in failures})
     clause = _describe_partition(health)
     command = bevel_tui_command(network.name, "check")
-    evidence = [*_list_node_evidence(nodes), *_list_retransmissions(health)]
+    errors = dict.fromkeys(f"{one.origin}: {one.error}" for one in failures if one.source != "relay")
+    evidence = [*errors, *_list_node_evidence(nodes), *_list_retransmissions(health)]
     return _report_at(place, PARTITION, network.name, clause, remedy, command, evidence)
 
 
@@ -383,21 +379,17 @@ def _describe_partition(health: Health) -> str:
     return f"{describe_split(health)}, so {join_names(health.blocked or ['some clients'], most=3)} cannot send transactions"
 
 
-def _advise_on_partition(nodes: Sequence[NodeState], faults: Sequence[ConnectionFault]) -> str:
-    if faults and all(fault.is_intermittent for fault in faults):
-        return f"A probe pod can connect, so the fault is intermittent or affects only the peers' pods. Check their NetworkPolicies. {_SUGGEST_CHECK}"
-    outcomes = {fault.failure.outcome for fault in faults}
+def _advise_on_partition(nodes: Sequence[NodeState], outcomes: set[HopOutcome]) -> str:
     ports = ", ".join(map(str, sorted({endpoint.port for state in nodes for endpoint in state.endpoints} - {80})))
     remedy = (
         f"Pods in each cluster must be able to reach the other cluster's gateway{f' (TCP {ports})' if ports else ''}."
     )
-    if outcomes & UNCONNECTED or not outcomes:
+    if outcomes & UNCONNECTED:
         remedy = f"Check the firewalls, security groups and routes between these clusters. {remedy}"
-    elif outcomes & LOST:
-        remedy += (
-            " If connections open but requests hang, compare the MTU of the pod network with that of tunnels and VPNs."
-            " If a pod can connect, check whether the receiving peer is slow."
-        )
+    elif "closed" in outcomes:
+        remedy = f"Check the access rules of the load balancers and gateways, and of any proxy in between. {remedy}"
+    else:
+        remedy = f"{CHECK_MTU if outcomes else _LINK_OR_NODES} {remedy}"
     if any(state.node.role == "validator" for state in nodes):
         remedy += " If the gateways are reachable, restart a node that has lost its peers to make it reconnect."
     unseen = sorted({state.node.organization for state in nodes if state.state == "unseen"})
@@ -426,7 +418,7 @@ def _report_packet_loss(network: NetworkFacts, health: Health) -> FindingDraft:
     place = next((state for state in health.nodes if state.cluster == loss.source), health.nodes[0])
     clause = f"{loss}: {loss.connections.retransmitting} of {loss.connections.total} TCP connections to {loss.address} are retransmitting"
     remedy = (
-        f"Check the link between the clusters, for example with `mtr {loss.address}` from a machine in {loss.source}. "
+        f"Check the firewalls and the link between the clusters, for example with `mtr {loss.address}` from a machine in {loss.source}. "
         f"If only large packets are lost, compare the MTUs along the path. {_SUGGEST_CHECK}"
     )
     command = bevel_tui_command(network.name, "check")
@@ -479,13 +471,11 @@ def _advise_on_outage(network: NetworkFacts, health: Health, place: NodeState) -
         )
     if health.unknown_voters:
         return _START_UNKNOWN_MEMBERS, None
-    if any(fault.failure.source == "peers" and fault.is_intermittent for fault in health.faults):
-        return (
-            "New connections between the clusters work, so read the nodes' logs, and restart one that has lost its peers.",
-            None,
-        )
-    if any("program" in fault.suspects for fault in list_unexplained_relays(health)):
-        return _advise_on_timeouts(health), bevel_tui_command(network.name, "check")
+    fault = next((broken.fault for broken in health.broken_links if broken.fault), None)
+    if fault:
+        return advise_on_relay(fault), bevel_tui_command(network.name, "check")
+    if health.has_unused_links:
+        return f"New connections between the clusters arrive. {_LOST_PEERS}", None
     if health.has_connected_quorum:
         return _CONNECTED_STALL, kubectl(place.node.namespace, f"logs {place.pod} --all-containers --tail=50")
     return f"Check whether the nodes can reach each other. {_SUGGEST_CHECK}", bevel_tui_command(network.name, "check")

@@ -10,6 +10,7 @@ from functools import partial
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.finding import ClusterItem, advise_rollback, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.located_checks import locate_check
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNOWN
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import extract_message, is_failure, is_problem_line
@@ -17,7 +18,7 @@ from bevel_tui.diagnosis.messages.failed_connections import states_failed_connec
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import find_service_pods, quote
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, find_program, list_filters
-from bevel_tui.diagnosis.relations.failed_checks import infer_trace, read_check_facts
+from bevel_tui.diagnosis.relations.failed_checks import read_check_facts
 from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.relations.rollouts import has_newly_settled_pod, list_blamed_services
 from bevel_tui.diagnosis.rules.dependencies import is_address, list_node_services, locate_finding, locate_node
@@ -135,9 +136,7 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[FindingDraft]:
 
 def _report_failures(snapshot: Snapshot, code: str, subject: ClusterItem, results: list[CheckResult]) -> FindingDraft:
     """Report the cause that the trace names or, without one, what the error itself shows."""
-    faults = (fault for network in snapshot.networks for fault in evaluate_health(snapshot, network).faults)
-    suspects = next((fault.suspects for fault in faults if fault.failure.check == results[0]), ())
-    first = infer_trace(snapshot, results[0], suspects)
+    first = locate_check(snapshot, results[0])
     finding = replace(_report_results(snapshot, code, subject, [first, *results[1:]]), trace=first.trace)
     if first.trace is None or not first.trace.cause:
         return finding.add(_refine_remedy(snapshot, finding, first))

@@ -5,6 +5,8 @@ If one cluster cannot be read, the others are still checked.
 
 from __future__ import annotations
 
+from functools import partial
+
 from bevel_tui.clusters.connect_clusters import connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.diagnosis.refused_deployments import warn_about_refusals
@@ -46,7 +48,7 @@ async def check_network(run: Run) -> bool:
         here=run.options.vantage != "clusters",
         inside=run.options.vantage in ("clusters", "both"),
         transaction=run.options.transaction,
-        evaluate=lambda results: check_ledger_health(run.proposal, run.clusters, results, run.options.retry),
+        evaluate=partial(check_ledger_health, run.proposal, run.clusters, retry=run.options.retry),
     )
 
     async def perform(task: Task, hold: TaskHold) -> Result:

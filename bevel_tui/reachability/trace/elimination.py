@@ -6,16 +6,17 @@ proves that the same thing works now. Of the suspects that are left, those that 
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from enum import IntEnum
-from itertools import dropwhile
 from typing import Literal
 
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.trace import LOOKUP_FAILURES, LOST, UNCONNECTED, HopOutcome, PathTrace, Suspect
+from bevel_tui.records.trace import LOOKUP_FAILURES, UNCONNECTED, HopKind, HopOutcome, Suspect
 
 HERE = "here"
+#: The tests of one round run one after another, and count as simultaneous if they are at most this many seconds apart.
+ROUND_SECONDS = 20.0
 _FRONT: tuple[Suspect, ...] = ("address", "node-port", "gateway")
 _BACKEND: tuple[Suspect, ...] = ("service", "pod")
 
@@ -35,7 +36,7 @@ class Observation:
     `host`, `address` and `port` are empty if the observation is about all of them, or does not say.
     """
 
-    source: Literal["check", "probe", "relay", "log", "peers", "counters"]
+    source: Literal["check", "trace", "probe", "relay", "log", "sockets", "peers", "counters"]
     origin: str
     cluster: str
     #: how far it got
@@ -44,16 +45,23 @@ class Observation:
     address: str = ""
     port: int = 0
     size: TransferSize = TransferSize.CONNECTION
-    #: seconds before the snapshot; the tests of one round count as simultaneous
+    #: seconds before the snapshot, or 0 if the time was not recorded
     age: float = 0.0
     #: False if the connection may have been opened before the fault, which a firewall or load balancer would leave open
     is_new: bool = True
     #: the organizations whose nodes had to process the request, the sender first
     organizations: tuple[str, ...] = ()
-    #: the only suspects, if more is known than the outcome, as after a trace
+    #: where the connection entered the path; a trace also enters behind the public address
+    entry: HopKind = "address"
+    #: if more is known than the outcome: the only suspects of a failure, or the only parts that a success has passed
     narrowed_to: tuple[Suspect, ...] = ()
     error: str = ""
     check: CheckResult | None = field(default=None, compare=False, repr=False)
+
+    @property
+    def direction(self) -> tuple[str, str]:
+        """The origin and the target cluster."""
+        return self.origin, self.cluster
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +81,17 @@ class ConnectionFault:
         """Whether only this machine is shut out."""
         return self.failure.origin == HERE and is_before_address(self.suspects)
 
+    @property
+    def is_between_clusters(self) -> bool:
+        """Whether a connection failed on its way from one cluster to another. A slow response does not show that."""
+        failure = self.failure
+        if failure.origin in (HERE, failure.cluster) or "link" not in self.suspects:
+            return False
+        if failure.outcome in UNCONNECTED:
+            return True
+        is_cut_short = failure.source == "probe" or (failure.source, failure.outcome) == ("relay", "closed")
+        return is_cut_short and self.suspects == ("link",)
+
 
 #: a suspect and the names that identify it, which all failures that it can explain have in common
 _Candidate = tuple[Suspect, frozenset[str]]
@@ -80,31 +99,38 @@ _Candidate = tuple[Suspect, frozenset[str]]
 
 def eliminate(observations: Sequence[Observation]) -> list[ConnectionFault]:
     """Return a fault for each current failure. The order of the observations does not affect its suspects."""
-    successes = [one for one in observations if one.outcome == "ok"]
-    visited = _list_visited_clusters(observations)
+    successes = {one for one in observations if one.outcome == "ok"}
     possible: dict[Observation, list[_Candidate]] = {}
-    explained: dict[_Candidate, set[tuple[str, str, str]]] = {}
+    explained: dict[_Candidate, set[tuple[str, ...]]] = {}
     for failure in (one for one in observations if one.outcome != "ok"):
-        # This machine would explain all its failures at once, even if every load balancer were down.
-        candidates = [one for one in _list_candidates(failure) if one[0] != "client" or failure.cluster in visited]
-        possible[failure] = [one for one in candidates if _is_possible(one, failure, successes)]
+        candidates = _list_candidates(failure, observations)
+        # A log only tells what has happened, whereas a test from the same round shows an intermittent fault.
+        later = [one for one in successes if not _is_current(failure, one) or failure.source == "log"]
+        if not _list_uncleared(candidates, failure, later):
+            continue
+        possible[failure] = _list_uncleared(candidates, failure, successes)
         for candidate in possible[failure]:
-            # A gateway's many hostnames and ports fail together, so they count as one failure.
-            explained.setdefault(candidate, set()).add((failure.source, failure.origin, failure.cluster))
+            # A path counts once, however many of its hostnames and ports fail, and however many sources report it.
+            explained.setdefault(candidate, set()).add((*failure.direction, failure.entry))
     faults = []
     for failure, candidates in possible.items():
         most = max((len(explained[one]) for one in candidates), default=0)
         suspects = dict.fromkeys(one[0] for one in candidates if len(explained[one]) == most)
-        if suspects or not failure.age:  # an earlier failure of something that now works is over
-            faults.append(ConnectionFault(failure, tuple(suspects)))
+        faults.append(ConnectionFault(failure, tuple(suspects)))
     return faults
 
 
-def _list_visited_clusters(observations: Sequence[Observation]) -> set[str]:
-    """Return the clusters that another cluster is connected to, without also failing to open connections."""
-    visits = [one for one in observations if one.origin not in (HERE, one.cluster) and not one.age]
-    failing = {(one.origin, one.cluster) for one in visits if one.outcome in UNCONNECTED}
-    return {one.cluster for one in visits if one.outcome == "ok" and (one.origin, one.cluster) not in failing}
+def _is_current(observation: Observation, other: Observation) -> bool:
+    """Return whether an observation is from the same round as another, or from a later one."""
+    return observation.age <= other.age + ROUND_SECONDS
+
+
+def _has_witness(failure: Observation, observations: Sequence[Observation]) -> bool:
+    """Return whether another cluster is connected to a failure's target, without also failing to open connections."""
+    visits = [one for one in observations if one.cluster == failure.cluster and one.origin not in (HERE, one.cluster)]
+    visits = [one for one in visits if _is_current(one, failure)]
+    failing = {one.origin for one in visits if one.outcome in UNCONNECTED}
+    return any(one.outcome == "ok" and one.origin not in failing for one in visits)
 
 
 def is_before_address(suspects: Sequence[Suspect]) -> bool:
@@ -117,14 +143,23 @@ def _list_suspects(failure: Observation) -> tuple[Suspect, ...]:
         return ("dns",)
     if failure.outcome in UNCONNECTED:  # a gateway accepts connections even if the node is down
         return ("link", *_FRONT)
-    return ("link", *_FRONT, *_BACKEND) if failure.outcome in ("closed", "silent") else (*_FRONT, *_BACKEND)
+    if failure.outcome in ("closed", "silent"):
+        return ("link", *_FRONT, *_BACKEND)
+    return ("address", "gateway", *_BACKEND)  # links and node ports do not change what they carry
 
 
-def _list_candidates(failure: Observation) -> list[_Candidate]:
+def _list_candidates(failure: Observation, observations: Sequence[Observation]) -> list[_Candidate]:
     suspects = failure.narrowed_to or _list_suspects(failure)
-    if failure.origin == HERE and failure.outcome in ("timeout", "unreachable") and "link" in suspects:
+    is_dropped = failure.origin == HERE and failure.outcome in ("timeout", "unreachable") and "link" in suspects
+    # Without a witness, this machine would explain all its failures at once, even if every load balancer were down.
+    if is_dropped and _has_witness(failure, observations):
         suspects = ("client", *suspects)
     candidates: list[_Candidate] = [(one, _identify(one, failure)) for one in suspects if one != "program"]
+    if not failure.host:  # the connection may have been for any of the failing nodes behind that address
+        hosts = {one.host for one in observations if one.cluster == failure.cluster and one.outcome != "ok"}
+        candidates += [
+            (one, frozenset([failure.cluster, host])) for one in suspects if one in _BACKEND for host in hosts
+        ]
     if failure.outcome == "silent":  # a slow response looks like a lost one
         candidates += [("program", frozenset([name])) for name in failure.organizations]
     return candidates
@@ -134,21 +169,27 @@ def _identify(suspect: Suspect, failure: Observation) -> frozenset[str]:
     if suspect in _FRONT:
         return frozenset([failure.cluster])
     if suspect in _BACKEND:
-        return frozenset([failure.host])
+        return frozenset([failure.cluster, failure.host])
     return frozenset([failure.origin, failure.cluster] if suspect == "link" else [failure.origin])
 
 
-def _is_possible(candidate: _Candidate, failure: Observation, successes: Sequence[Observation]) -> bool:
-    return not any(_is_cleared(candidate, failure, success) for success in successes if success.age <= failure.age)
+def _list_uncleared(
+    candidates: Sequence[_Candidate], failure: Observation, successes: Iterable[Observation]
+) -> list[_Candidate]:
+    current = [success for success in successes if _is_current(success, failure)]
+    return [one for one in candidates if not any(_is_cleared(one, failure, success) for success in current)]
 
 
 def _is_cleared(candidate: _Candidate, failure: Observation, success: Observation) -> bool:
     suspect, owners = candidate
     is_same_origin = success.origin == failure.origin
-    if suspect == "program":
-        return not owners.isdisjoint(success.organizations)
-    if not success.is_new or failure.outcome == "certificate":  # each client has its own trust
+    if suspect == "program":  # a node that forwards requests promptly can still be slow to process them
+        roles = zip(failure.organizations, success.organizations, strict=False)
+        return any(failed == passed and failed in owners for failed, passed in roles)
+    if not success.is_new or (success.narrowed_to and suspect not in success.narrowed_to):
         return False
+    if failure.outcome == "certificate" and not (is_same_origin and success.source == failure.source):
+        return False  # each client has its own trust
     if suspect == "client":
         return is_same_origin
     if suspect == "dns":
@@ -163,19 +204,3 @@ def _is_cleared(candidate: _Candidate, failure: Observation, success: Observatio
     if suspect in ("address", "node-port") and success.origin == success.cluster and not is_same_origin:
         return False
     return failure.outcome in UNCONNECTED or success.host == failure.host
-
-
-def list_traced_suspects(trace: PathTrace) -> tuple[Suspect, ...]:
-    """Return the hop at which a trace stops, and the neighbours that it cannot tell apart from that hop."""
-    stop = trace.stops_at
-    if stop in (None, "dns") or trace.outcome not in LOST or trace.facts.is_http_rejected:
-        return (stop,) if stop else ()
-    is_dropped = stop == "address" and trace.outcome not in ("closed", "backend")
-    suspects: list[Suspect] = ["link"] if is_dropped else []
-    for hop in dropwhile(lambda hop: hop.kind != stop, trace.hops):
-        if hop.has_passed_from("here", "forward") or (hop.kind in _BACKEND and trace.outcome in UNCONNECTED):
-            break
-        # A pod reaches a node port without passing the machine's firewall.
-        if hop.kind in (stop, "node-port") or hop.status == "untested":
-            suspects.append(hop.kind)
-    return tuple(suspects)

@@ -1,6 +1,7 @@
 """Name the cause and the remedy of a failed request from its trace.
 
-A sentence states only what the hops prove. Where they add nothing, the check's own error and remedy are kept.
+Elimination has chosen the hop, so this module only puts it into words, and names the other suspects that remain. Where
+the hops add nothing, the check's own error and remedy are kept.
 """
 
 from __future__ import annotations
@@ -8,15 +9,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from bevel_tui.reachability.trace.elimination import HERE, is_before_address, list_traced_suspects
-from bevel_tui.reachability.trace.hops import find_stop
+from bevel_tui.reachability.trace.elimination import HERE, is_before_address
+from bevel_tui.reachability.trace.hops import find_stop, list_traced_suspects
+from bevel_tui.reachability.trace.suspects import describe_other_suspects
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import CommandAccess, kubectl
 from bevel_tui.records.gateways.node_ports import format_forwarding
 from bevel_tui.records.remedy import Basis, Explanation, Remedy
 from bevel_tui.records.text import address_names
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.trace import LOST, OUTCOME_WORDS, UNCONNECTED, HopAttempt, HopOutcome, PathTrace
+from bevel_tui.records.trace import LOST, OUTCOME_WORDS, UNCONNECTED, HopAttempt, HopKind, HopOutcome, PathTrace
 
 _SENDERS = {"here": "from this machine", "forward": "through a port forward", "pod": "from a pod"}
 _NO_PROXY_HEADER = "Turn off the PROXY protocol there, because the gateway does not expect it."
@@ -48,7 +50,7 @@ def attach_trace(result: CheckResult, trace: PathTrace, context: str | None) -> 
     explanation = explain_trace(trace)
     changes: dict[str, object] = {"trace": replace(trace, cause=explanation.cause)}
     if trace.origin == "here":
-        changes["evidence"] = (*result.evidence, *_describe_failed_attempts(trace))
+        changes["evidence"] = tuple(dict.fromkeys((*result.evidence, *_describe_failed_attempts(trace))))
     if explanation.remedy:
         command = explanation.remedy.command
         changes["remedy"] = explanation.remedy.text
@@ -75,6 +77,22 @@ def explain_trace(trace: PathTrace) -> Explanation:
         )
     if is_before_address(trace.suspects):
         return _explain_closed_gateway(trace) or _explain_shutout(trace)
+    explanation = _explain_stop(trace, stop)
+    others = describe_other_suspects(trace)
+    if not others or not explanation.cause or _has_faulty_object(trace):
+        return explanation
+    return Explanation(explanation.cause, explanation.remedy + others)
+
+
+def _has_faulty_object(trace: PathTrace) -> bool:
+    """Return whether the cluster's objects or a direct test account for the failure, whatever else is untested."""
+    facts = trace.facts
+    failures = trace.get_hop("gateway").list_failures()
+    is_gateway_broken = any(one.outcome == "not-ready" or one.is_serving is False for one in failures)
+    return bool(is_gateway_broken or facts.policies_behind_gateway or _explain_moved_port(trace))
+
+
+def _explain_stop(trace: PathTrace, stop: HopKind | None) -> Explanation:
     match stop:
         case "dns":
             return Explanation()  # the DNS checks have already queried each name server
@@ -136,20 +154,7 @@ def _explain_address(trace: PathTrace) -> Explanation:
     elif any(one.outcome == "ok" for one in address.attempts):
         cause = f"The gateway in {trace.cluster} responds {place}, but only some requests to {address.name} succeed."
         remedy = f"If this happens again, look for a wrong target or a connection limit at that address. {remedy}"
-    else:
-        remedy += _name_other_suspects(trace)
     return _explain_moved_port(trace) or _explain_with_object(cause, remedy, "describe service", trace.facts.gateway)
-
-
-def _name_other_suspects(trace: PathTrace) -> str:
-    """Name the suspects besides the public address, and the one test that best tells them apart."""
-    machines = "on the gateway's machines (kube-proxy, firewall or IP forwarding)"
-    if "node-port" in trace.suspects:
-        places = f"{machines}, or in this machine's network" if "link" in trace.suspects else machines
-        return f" The fault may also be {places}. To find out, connect to {trace.get_hop('node-port').name} from the load balancer's network."
-    if "link" in trace.suspects:
-        return " The fault may also be in this machine's network. To find out, connect from another cluster, as `bevel-tui check` does."
-    return ""
 
 
 def _explain_shutout(trace: PathTrace) -> Explanation:
@@ -168,8 +173,7 @@ def _explain_error_alone(trace: PathTrace, failure: str) -> Explanation:
     if not trace.facts.is_forwarded or trace.outcome not in {*UNCONNECTED, "not-tls", "bad-request"}:
         return Explanation()
     cause = f"The public address of the gateway in {trace.cluster} is not working: {failure}."
-    remedy = f"{_advise_on_front(trace)} If the forwarding is correct, check the gateway's pods."
-    return _explain_with_object(cause, remedy, "describe service", trace.facts.gateway)
+    return _explain_with_object(cause, _advise_on_front(trace), "describe service", trace.facts.gateway)
 
 
 def _advise_on_front(trace: PathTrace) -> str:

@@ -48,7 +48,7 @@ class CheckSettings:
     - `inside`: also run checks from pods
     - `ready`: waits until an endpoint can be checked
     - `transaction`: send a test transaction
-    - `evaluate`: computes the final line from all results, replacing the default summary
+    - `evaluate`: computes the final line from all results, replacing the default summary, and may revise some of them
     """
 
     reach: Reachability
@@ -63,7 +63,7 @@ class CheckSettings:
     inside: bool = False
     ready: Ready | None = None
     transaction: bool = False
-    evaluate: Callable[[Sequence[CheckResult]], Awaitable[CheckResult | None]] | None = None
+    evaluate: Callable[[Sequence[CheckResult], _Report], Awaitable[CheckResult | None]] | None = None
 
 
 async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunContext, CheckStep], None]) -> Result:
@@ -214,6 +214,11 @@ async def _check_with_others(
 ) -> None:
     """Run the checks that involve all clusters: the in-cluster checks, the test transaction and the ledger summary."""
     rounds = settings.rounds
+
+    def revise(result: CheckResult) -> None:
+        if settings.here:
+            settings.emit(CheckDone(step=step.id, result=result))
+
     if settings.inside:
         async for result in settings.reach.inside(access, step.id, rounds, settings.retry):
             rounds.add_result(result)
@@ -226,7 +231,7 @@ async def _check_with_others(
     await rounds.end.wait()
     line = rounds.proof(step.cluster, settings.plan.network_name)
     if settings.evaluate is not None and rounds.first(step.cluster):
-        line = await settings.evaluate([*rounds.list_results(), *([line] if line else [])]) or line
+        line = await settings.evaluate([*rounds.list_results(), *([line] if line else [])], revise) or line
     if line is not None:
         report(line)
 

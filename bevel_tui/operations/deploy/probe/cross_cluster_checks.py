@@ -248,7 +248,11 @@ async def _check_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
         return None
     results = [*ctx.checks.results.list_results(), *filter(None, [total])]
     retry = choose_retry_time(ctx.network)
-    line = await check_ledger_health(ctx.proposal, ctx.clusters, results, retry, holds_lease=True)
+
+    def revise(result: CheckResult) -> None:
+        ctx.emit(CheckDone(step=step.id, result=result))
+
+    line = await check_ledger_health(ctx.proposal, ctx.clusters, results, revise, retry, holds_lease=True)
     if line.status == "failed":
         cause = await find_first_cause(ctx.proposal, ctx.clusters, results)
         if cause:

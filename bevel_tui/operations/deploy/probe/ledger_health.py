@@ -20,6 +20,7 @@ from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.diagnosis.health.located_checks import list_revised_checks
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
@@ -44,6 +45,7 @@ async def check_ledger_health(
     proposal: Proposal,
     clusters: Mapping[str, ConnectedCluster],
     results: Sequence[CheckResult],
+    revise: Callable[[CheckResult], object],
     retry: float,
     *,
     holds_lease: bool = False,
@@ -53,6 +55,7 @@ async def check_ledger_health(
     Nodes may have only just started, so the check is retried while its result is worse than all the others: for up to
     `retry` seconds on a failure, and once on a warning. The contracts are queried last.
 
+    `revise` receives a new version of each result whose cause the other results and the nodes have narrowed down.
     Set `holds_lease` if the caller is the run that is changing the network.
     """
     loop = asyncio.get_running_loop()
@@ -70,6 +73,8 @@ async def check_ledger_health(
             break
         end_observation()
         await asyncio.sleep(_RETRY_INTERVAL_SECONDS)
+    for result in list_revised_checks(snapshot):
+        revise(result)
     (line,) = list_ledger_lines(await _add_contract_responses(snapshot, clusters, retry))
     is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
     return line.model_copy(update={"status": "warning"}) if is_shared and is_new_failure else line

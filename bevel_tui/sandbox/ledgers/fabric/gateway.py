@@ -103,7 +103,7 @@ def _find_peers(
     peers: dict[str, str] = {}
     failures = []
     for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
-        if peer not in call.channel.peers or not can_connect(component.site, node.site):
+        if peer not in call.channel.peers or are_separated(component.site, node.site):
             continue
         msp, _ = identify_node(world, peer, blocks.PEER_PORT)
         is_hung = world.active_faults.is_hung(node.site.name, node.pod, blocks.COUCHDB_PORT)
@@ -127,6 +127,8 @@ def _find_connection_error(world: World, component: Component, node: blocks.Runn
     if InClusterFaults(component.site).names(host) == []:
         return f'{error}: lookup {host} on {ADDRESS}:53: no such host"'
     addresses = sorted(world.names.addresses(host)) if port else []
+    if not can_connect(component.site, node.site):
+        return f'{error} {next(iter(addresses), host)}:{port}: i/o timeout"'
     route = world.tcp_route
     if route and addresses and not any(route(address, int(port), host) for address in addresses):
         return f'{error} {addresses[0]}:{port}: connect: connection refused"'
@@ -182,22 +184,9 @@ def evaluate(world: World, component: Component, request: bytes) -> bytes:
     targets = {msp.decode(errors="replace") for msp in read_fields(request).get(4, ())}
     peers, failures = _find_peers(world, call, component, targets)
     if not peers:
-        _raise_if_unreachable(world, call, component, targets)
         is_unreachable = bool(failures) and _NO_CONNECTION.encode() in failures[-1]
         raise _build_endorsement_error(failures, Status.UNAVAILABLE if is_unreachable else Status.ABORTED)
     return encode((1, _encode_response(world, call)))
-
-
-def _raise_if_unreachable(world: World, call: _Call, component: Component, targets: set[str]) -> None:
-    """Raise GrpcError if `component` knows a peer through gossip but cannot reach it.
-
-    Only the peers of the MSPs in `targets` are checked.
-    """
-    for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
-        msp, _ = identify_node(world, peer, blocks.PEER_PORT)
-        is_known = peer in call.channel.peers and not are_separated(component.site, node.site)
-        if msp in targets and is_known and not can_connect(component.site, node.site):
-            raise GrpcError(Status.DEADLINE_EXCEEDED, "evaluate timeout expired")
 
 
 def endorse(world: World, component: Component, request: bytes) -> bytes:

@@ -1,0 +1,99 @@
+"""Describe the queries that one organization's peers failed to forward to another's, by the suspects that remain."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from bevel_tui.diagnosis.health.model import BrokenLink, Health, Partners
+from bevel_tui.reachability.trace.elimination import ConnectionFault, Observation
+from bevel_tui.records.trace import LOST
+
+#: the `BrokenLink.step` of a query that a peer forwards
+RELAY_STEP = "relay"
+
+
+def find_unreached(observations: Sequence[Observation]) -> frozenset[Partners]:
+    """Return the (from, to) pairs of organizations for which no relayed query got a response."""
+    relays = [one for one in observations if one.source == "relay"]
+    lost = {one.organizations for one in relays} - {one.organizations for one in relays if one.outcome == "ok"}
+    return frozenset((sender, partner) for sender, partner in lost)
+
+
+def list_unexplained_relays(health: Health) -> list[ConnectionFault]:
+    """Return the faults of the relayed queries whose target has no broken link that would explain them."""
+    obstructed = {one.state.node.organization for one in health.broken_links if one.host or one.link == "certificate"}
+    relays = (fault for fault in health.faults if fault.failure.source == "relay")
+    return [fault for fault in relays if fault.failure.organizations[1] not in obstructed]
+
+
+def describe_failed_relays(health: Health, unreached: Sequence[Partners]) -> str:
+    """Return a clause about the first of these pairs, which states its cause if that is known."""
+    sender, partner = min(unreached)
+    for broken in health.broken_links:
+        if broken.host and broken.state.node.organization == partner:
+            return broken.reason
+    failures = (fault.failure for fault in health.faults if fault.failure.organizations == (sender, partner))
+    failure = next(failures, None)
+    if failure and failure.outcome in ("certificate", "not-tls"):
+        return f"TLS handshakes between the peers of {sender} and {partner} are failing"
+    if failure and failure.outcome == "silent":
+        losses = (str(loss) for loss in health.packet_losses if (loss.source, loss.target) == failure.direction)
+        return next(losses, f"requests from the peers of {sender} to those of {partner} are timing out")
+    return f"the peers of {sender} cannot connect to those of {partner}"
+
+
+def add_relay_links(health: Health, unreached: frozenset[Partners]) -> Health:
+    """Add a broken link for each peer whose lost queries nothing else explains, so that both ends are examined.
+
+    It replaces a link that only counts the failed requests of the peer's clients.
+    """
+    links = {broken.state.node: broken for broken in health.broken_links}
+    faulty = {node.organization for node, broken in links.items() if broken.link == "chaincode"}
+    for fault in list_unexplained_relays(health):
+        failure = fault.failure
+        sender, partner = failure.organizations
+        is_explained = failure.direction in health.cuts or ("program" in fault.suspects and faulty & {sender, partner})
+        if (sender, partner) not in unreached or failure.outcome not in LOST or is_explained:
+            continue
+        for state in (one for one in health.nodes if one.node.organization == sender and one.relayed):
+            if state.node in links and links[state.node].link != "requests":
+                continue
+            partners = (one for one in health.nodes if one.node.organization == partner)
+            targets = tuple(one for one in partners if one.node.role == state.node.role)
+            if sender not in health.blocked and all(target.state == "unseen" for target in targets):
+                continue  # those peers may be down, which the quorum tolerates
+            links[state.node] = BrokenLink(
+                "requests",
+                state,
+                describe_failed_relays(health, [(sender, partner)]),
+                far_ends=targets,
+                error=failure.error,
+                is_unconfirmed=sender not in health.blocked and failure.outcome == "silent",
+                step=RELAY_STEP,
+                fault=fault,
+            )
+    return replace(health, broken_links=tuple(links.values()))
+
+
+def advise_on_relay(fault: ConnectionFault) -> str:
+    """Name the suspects of a lost query. The text ends by introducing ``bevel-tui check``."""
+    sender, partner = fault.failure.organizations
+    source, target = fault.failure.direction
+    if fault.is_intermittent:
+        return (
+            f"A probe pod in {source} can connect, so the fault is intermittent or affects only the pods of {sender}'s "
+            "peers. Check their NetworkPolicies, and the firewalls of their machines. To repeat the test, run:"
+        )
+    causes = []
+    if "link" in fault.suspects and source == target:
+        causes.append(f"a NetworkPolicy or missing hairpin NAT keeps pods in {source} from reaching their own gateway")
+    elif "link" in fault.suspects:
+        causes.append(f"a firewall, a route or the MTU drops packets from {source} to {target}")
+    if not set(fault.suspects) <= {"link", "program"}:
+        causes.append(f"the load balancer or gateway in {target} does not pass requests on to {partner}'s peers")
+    if "program" in fault.suspects:
+        causes.append("a peer is too slow to respond, which its log and load would show")
+    if len(causes) > 1:
+        return f"Either {', or '.join(causes)}. To tell these apart with a new connection from a pod, run:"
+    return f"The other connections suggest that {causes[0]}. To test from a pod, run:"
