@@ -78,7 +78,7 @@ def _evaluate_cluster_loss(network: Network) -> OpenItem:
     text = " ".join(losses.warnings) or losses.remark
     critical = find_critical_clusters(network)
     if critical:
-        summary = f"can't lose {join_names(critical, 'or', most=3)}"
+        summary = f"stops without {join_names(critical, 'or', most=3)}"
         action: OpenAction = "spread" if _can_spread_voters(network) else "back-up-volumes"
         return OpenItem(topic="cluster-loss", state="warning", text=text, summary=summary, action=action)
     has_voters = any(service.kind == "consensus" for service in list_services(network))

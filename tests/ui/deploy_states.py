@@ -16,6 +16,7 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
+from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.views.state import RunView
 from tests.stories import T0, Story
 from tests.ui.runs import Played, recording, until
@@ -145,6 +146,7 @@ class Shown:
 
     def __init__(self, events: list[ev.AnyEvent], size: tuple[int, int]) -> None:
         self.events, self.size = events, size
+        self.managed: list[str] = []
         now = max(event.time for event in events)
         self.app = BevelApp(Home(), clock=lambda: now)
 
@@ -158,10 +160,16 @@ class Shown:
         await self.session.fed.wait()
         if self.events[-1].type == "run-finished":
             await self.session.ended()
+            if self.events[-1].open_items:
+                network = api.load(self.session.network)
+                self.session.deployment = Deployment(network=network, options=api.RunOptions(), manage=self._manage)
         self.screen = DeployScreen(self.session, zone=UTC)
         await self.app.push_screen(self.screen)
         await self.redraw()
         return self
+
+    async def _manage(self, _app: BevelApp, _session: Played, verb: str) -> None:
+        self.managed.append(verb)
 
     async def __aexit__(self, *error: Any) -> None:
         await self._running.__aexit__(*error)

@@ -233,6 +233,14 @@ async def test_with_tokens_the_last_screen_offers_connect():
         assert "bevel-tui connect besu-haproxy" in shown.text and ".token" not in shown.text
 
 
+async def test_the_keys_of_open_items_start_their_actions():
+    async with Shown(STATES["done"](), (80, 24)) as shown:
+        for key in "BE":
+            await shown.press(key)
+            await shown.app.workers.wait_for_complete()
+        assert shown.managed == ["back_up", "edit"]
+
+
 async def test_a_failed_ledger_alone_is_shown_as_the_cause():
     line = CheckResult(
         id="ledger-works", cluster="east", target="n", status="failed", summary="is not producing blocks"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from pathlib import Path
 
 import pyrage
@@ -15,6 +16,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from bevel_tui.views.next_steps import suggest_for_open_items
 from tests.operations.deploy.commands import bevel_tui
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.asyncio(loop_scope="module")]
@@ -52,6 +54,17 @@ def saved(folder: Path) -> dict[str, set[str]]:
     """The names of the objects in each file."""
     backups = {file.name: api.unseal_backup(file.read_bytes(), [str(KEY).encode()]) for file in folder.iterdir()}
     return {name: {obj["metadata"]["name"] for obj in one.objects} for name, one in backups.items()}
+
+
+@pytest.mark.repeated
+async def test_the_suggested_command_creates_a_key_that_opens_the_backup(running, tmp_path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    _, *words = shlex.split(suggest_for_open_items(NETWORK, None)["back-up"].command)
+    code, _, told = await bevel_tui(running, *words)
+    assert code == 0, told
+    key = (tmp_path / "backup-key.txt").read_bytes()
+    opened = {api.unseal_backup(file.read_bytes(), [key]).organization for file in tmp_path.glob("*.age")}
+    assert opened == {"supplychain", "carrier"}
 
 
 @pytest.mark.repeated

@@ -1,0 +1,55 @@
+"""What is still open before anyone relies on a network."""
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.network.model import Network
+from bevel_tui.network.open_items import evaluate_backup, list_open_items
+from bevel_tui.records.network import Exposure
+
+
+@pytest.mark.parametrize(
+    ("backed_up", "text"),
+    [
+        ((), "No backup of the keys is recorded."),
+        (("supplychain", "former"), "No backup of the keys of carrier is recorded."),
+        (("supplychain", "carrier"), "A backup of your keys is recorded."),
+    ],
+)
+def test_every_organization_needs_a_backup(backed_up, text):
+    assert evaluate_backup(api.load("besu-two-clusters"), backed_up).text == text
+
+
+@pytest.mark.parametrize(
+    ("preset", "exposure", "state"),
+    [
+        ("besu-two-clusters", {}, "warning"),
+        ("besu-two-clusters", {"rpc": "token"}, "ok"),
+        ("fabric-two-clusters", {"source_ranges": ("192.0.2.0/24",)}, "ok"),
+        ("fabric-two-clusters", {"source_ranges": ("192.0.2.0/24", "0.0.0.0/0")}, "warning"),
+        ("corda-two-clusters", {}, "warning"),
+        ("besu-one-cluster", {}, "ok"),
+    ],
+)
+def test_only_a_restriction_settles_who_can_connect(preset, exposure, state):
+    network = api.load(preset).model_copy(update={"exposure": Exposure(**exposure)})
+    assert list_open_items(network, ())[1].state == state
+
+
+@pytest.mark.parametrize("ledger", ["besu", "fabric", "quorum", "corda", "corda-enterprise", "indy", "substrate"])
+@pytest.mark.parametrize("layout", ["one-cluster", "two-clusters"])
+def test_fewer_than_three_clusters_get_no_tick(ledger, layout):
+    loss = list_open_items(api.load(f"{ledger}-{layout}"), ())[2]
+    assert (loss.state, loss.action) == ("warning", "back-up-volumes")
+
+
+@pytest.mark.parametrize("preset", ["besu-three-clusters", "fabric-three-clusters"])
+def test_evenly_spread_voters_get_a_tick(preset):
+    assert list_open_items(api.load(preset), ())[2].state == "ok"
+
+
+def test_uneven_validators_in_three_clusters_can_be_spread():
+    preset = api.load("besu-three-clusters").model_dump(by_alias=True, exclude_unset=True)
+    preset["organizations"][0]["besu"]["validators"] = 5
+    loss = list_open_items(Network.model_validate(preset), ())[2]
+    assert (loss.summary, loss.action) == ("stops without east", "spread")
