@@ -85,6 +85,10 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.steps("ctrl+r", "ctrl+n", "d")
         await ann.waits_for_run(1)
         await ann.expect_screen("deployed", "is deployed", "hostnames can be reached", "✓ Ledger")
+        await ann.sees("No backup of the keys is recorded. B Back up")
+        await ann.presses("B")
+        await ann.sees("public key")
+        await ann.presses("escape")
 
         # a channel and an organization
         await ann.goes_to_network("fabric-network", "5/5 nodes")
@@ -97,7 +101,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.presses("ctrl+n")
         await ann.expect_screen("changes", "channel claims is created", "insurer joins")
         await ann.presses("ctrl+n")
-        await ann.expect_screen("changes-asked", "insurer/insurer-ca is added")
+        await ann.expect_screen("changes-asked", "+ organization insurer")
         assert "handoff" not in picture(app)
         await ann.presses("d")
         await ann.waits_for_run(2)
@@ -181,7 +185,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             ann = Operator(app, pilot)
             await ann.expect_screen("found", "Your networks", network.name, "accepts transactions")
             await ann.presses("enter")
-            await ann.expect_screen("blocks", "HEALTHY", "Logs: ")
+            await ann.expect_screen("blocks", "HEALTHY", "Logs: ", "No backup recorded", "B Back up")
             await ann.presses("o")
             await ann.expect_screen("connection", "--connect-to ::127.")
             await ann.steps("escape", "escape")
@@ -190,7 +194,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             open_preset(app, setup, preset)
             await ann.sees("Nothing would change")
             setup.draft.add_organization()
-            await ann.sees("+ organization", "installs")
+            await ann.sees("+ organization", "1 member node")
             await ann.steps("ctrl+s", "enter")
             assert preset.read_text().endswith("# my note\n") and api.load(str(preset)) != network
 

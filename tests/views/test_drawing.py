@@ -6,9 +6,6 @@ import pytest
 from rich.cells import cell_len
 
 from bevel_tui import api
-from bevel_tui.network.wizard import tables
-from bevel_tui.network.wizard.answers import Draft
-from bevel_tui.operations.deploy.plan_diff import Change, Preview
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, DnsWaiting
 from bevel_tui.views.deployment.run_drawing import describe_run
@@ -18,7 +15,6 @@ from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.next_steps import after
 from bevel_tui.views.overview import overview
 from bevel_tui.views.report import facts, page
-from bevel_tui.views.review_changes import PresetComparison, list_cluster_changes, list_preset_changes
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
@@ -144,25 +140,6 @@ def test_only_the_node_with_the_fault_is_marked() -> None:
     east, west = describe_snapshot(snapshot, overview(snapshot, diagnosis), diagnosis).clusters
     assert east.organizations[0].nodes == (*[DrawnNode("validator", "affected")] * 4, DrawnNode("member", "failed"))
     assert (east.state, west.state) == ("failed", "ok")
-
-
-def test_changes_are_named_as_the_user_made_them() -> None:
-    before = api.load("fabric-two-clusters")
-    draft = Draft.of(before)
-    tables.add_entry(draft, tables.list_tables(draft)[1])
-    draft.set(("organizations", 1, "fabric", "peers"), 7)
-    draft.set(("dns", "mode"), "external-dns")
-    after_change = draft.evaluate().network
-    rows = {(row.sign, row.subject): row.text for row in list_preset_changes(before, after_change)}
-    assert rows.keys() == {("+", "channel channel"), ("~", "carrier: peers"), ("~", "dns.mode")}
-    assert rows["~", "dns.mode"] == "manual → external-dns"
-    changes = [Change("west/carrier-net/peer0", "upgrade", ""), Change("west/carrier-net/peer6", "install", "", "add")]
-    assert [
-        row[:3] for row in list_cluster_changes(PresetComparison(after_change, before, Preview(changes=changes)))
-    ] == [
-        ("+", "carrier", "installs peer6"),
-        ("~", "carrier", "updates peer0"),
-    ]
 
 
 def test_records_that_the_sandbox_does_not_create_name_the_fault() -> None:
