@@ -13,9 +13,10 @@ from bevel_tui.cli import connect, report
 from bevel_tui.cli.common.path_options import expand_path_options
 from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.platforms.ethereum.genesis_file import GenesisFile
+from bevel_tui.records.commands import CommandAccess, ShellCommand
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import SecretValue
-from bevel_tui.records.text.shell import helm, kubectl, use_kubeconfig
+from bevel_tui.records.text.shell import helm, kubectl
 from tests.platforms.besu_partners import make_genesis
 
 
@@ -37,7 +38,7 @@ def test_a_replaced_file_is_not_overridden_by_its_embedded_copy(home):
 
 def test_printed_commands_name_a_kubeconfig_that_kubectl_and_helm_can_open(home):
     commands = [tool("east", kubeconfig="~/my config") for tool in (kubectl, helm)]
-    commands.append(use_kubeconfig("kubectl --context east get pods", "~/my config"))
+    commands.append(ShellCommand("kubectl", ("get", "pods")).bind(CommandAccess("east", "~/my config")).render())
     assert {shlex.split(command)[2] for command in commands} == {str(home / "my config")}
 
 

@@ -11,7 +11,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.output.text_stream import print_text
-from bevel_tui.records.text.shell import in_context, quoted
+from bevel_tui.records.text.shell import kubectl, quoted
 from bevel_tui.views.state_labels import plural
 
 
@@ -96,7 +96,7 @@ def up(
             f"The sandbox is running with {plural(len(contexts), 'context')}: {', '.join(map(quoted, contexts))}. Press Ctrl+C to stop.\n"
             "In another terminal:\n"
             f"  export KUBECONFIG={quoted(kubeconfig)}\n"
-            f"  {in_context('kubectl --context CONTEXT get nodes', contexts[0])}\n"
+            f"  {kubectl(contexts[0])} get nodes\n"
             f"  {deploy}",
             err=True,
         )

@@ -60,11 +60,11 @@ def account_for_refusals(snapshot: Snapshot, finding: FindingDraft, kubeconfig: 
     return remedy
 
 
-def warn_about_refusals(remedy: str, refusals: Sequence[CheckResult]) -> str:
+def warn_about_refusals(remedy: Remedy, refusals: Sequence[CheckResult]) -> Remedy:
     """Return a check's remedy, preceded by the step that has to come before a deployment if one would be refused."""
     if not remedy or not refusals:
         return remedy
-    return f"{refusals[0].summary}, so {_name_first_step(refusals[0])} before any deployment. {remedy}"
+    return f"{refusals[0].summary}, so {_name_first_step(refusals[0])} before any deployment. " + remedy
 
 
 def _needs_backup(refusal: CheckResult) -> bool:

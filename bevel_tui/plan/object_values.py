@@ -12,8 +12,10 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView, KubeObject, Object
+from bevel_tui.records.remedy import Remedy, StepDataError
 from bevel_tui.records.steps import ObjectRef, ObjectValue, find_placeholders
 from bevel_tui.records.trees import map_leaves
 
@@ -48,9 +50,8 @@ def read_value(value: ObjectValue, obj: Object | None) -> str:
         text = None
     if not isinstance(text, str) or not re.fullmatch(value.pattern, text):
         value_place = f"{value.field} in key {value.key}" if value.field else f"key {value.key}"
-        raise BevelError(
-            Code.STEP_FAILED,
+        raise StepDataError(
             f"{object_name} does not contain the expected {value_place}.",
-            remedy=f"Check the Job that creates the object: kubectl --context CONTEXT -n {value.ref.namespace} get jobs,pods",
+            Remedy("Check the Job that creates the object: ") + kubectl(value.ref.namespace, "get jobs,pods"),
         )
     return text

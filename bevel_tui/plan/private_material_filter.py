@@ -14,8 +14,10 @@ from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView, KubeObject, Object
+from bevel_tui.records.remedy import Remedy, StepDataError
 from bevel_tui.records.steps import HandoffStep
 from bevel_tui.records.text.enumerations import join_names
 
@@ -201,8 +203,8 @@ def _describe_source(step: HandoffStep) -> str:
 
 
 def _missing_data_error(step: HandoffStep, problem: str, command: str = "get jobs,pods") -> BevelError:
-    remedy = f"Check the Job that created the object: kubectl --context CONTEXT -n {step.source.namespace} {command}"
-    return BevelError(Code.STEP_FAILED, f"{problem}, which {step.id} must copy.", remedy=remedy)
+    remedy = Remedy("Check the Job that created the object: ") + kubectl(step.source.namespace, command)
+    return StepDataError(f"{problem}, which {step.id} must copy.", remedy)
 
 
 def _transfer_error(step: HandoffStep, key: str, reason: str) -> BevelError:

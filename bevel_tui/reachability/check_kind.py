@@ -8,6 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from bevel_tui.records.checks import Category, CheckStatus
+from bevel_tui.records.commands import CommandAccess, ShellCommand
+from bevel_tui.records.remedy import Remedy, make_remedy
 
 #: The checks for what a network exposes to outsiders. When run by `check`, they never try to log in, because a login
 #: can issue a certificate or lock an identity.
@@ -52,15 +54,19 @@ class CheckOutcome:
     status: CheckStatus
     words: str
     evidence: tuple[str, ...] = ()
-    remedy: str | None = None
+    remedy: str | Remedy | None = None
     phases: dict[str, float] = field(default_factory=dict)
     duration: float = 0.0
     addresses: tuple[str, ...] = ()
     code: str | None = None
     facts: dict[str, str] = field(default_factory=dict)
-    command: str | None = None
+    command: ShellCommand | None = None
 
     @property
     def passed(self) -> bool:
         """Whether dependent checks can run."""
         return self.status in ("ok", "warning")
+
+    def bind_advice(self, context: str | None) -> Remedy:
+        """Return the remedy with its command, for a kubeconfig context or else the current one."""
+        return make_remedy(self.remedy or "", self.command).bind(CommandAccess(context or ""))

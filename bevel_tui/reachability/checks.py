@@ -32,7 +32,6 @@ from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.reachability.routes.broken_routes import ObjectChecks, ReadRoutes, report_as_consequence
 from bevel_tui.records.checks import FORWARDED_FACT, SERVICE_TYPE_FACT, SOURCE_RANGES_FACT, CheckResult, CheckStatus
 from bevel_tui.records.steps import AddressStep, Endpoint
-from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_or_stop, run_tasks, stop_tasks
 
 #: waits until an endpoint's component has started or, given None, until all components in the cluster have started
@@ -123,7 +122,7 @@ async def check_cluster(
         remedies=remedies,
         names=NameChecks(domain, tuple(addresses), resolver, remedies, {} if others is None else others),
     )
-    run.objects = ObjectChecks(edge, run.edge, tuple(addresses), kubectl(context))
+    run.objects = ObjectChecks(edge, run.edge, tuple(addresses))
     async with run_tasks(run.all(endpoints)) as (work,):
         while (result := await run.results.get()) is not None:
             yield result
@@ -263,9 +262,7 @@ class _ClusterChecks:
             verdict = await self._run_probe(check, endpoint, ask(endpoint, target, self._trust(endpoint)))
             if verdict.status != "warning":
                 return verdict
-            return replace(
-                verdict, remedy=self.remedies.restart(endpoint), command=self.remedies.restart_command(endpoint)
-            )
+            return replace(verdict, remedy=self.remedies.restart(endpoint))
 
         asks = self.nodes.asks.items()
         await gather_or_stop(
@@ -424,14 +421,12 @@ class _ClusterChecks:
             status="warning" if self.foreign and verdict.status == "failed" else verdict.status,
             summary=verdict.words,
             evidence=verdict.evidence,
-            remedy=verdict.remedy,
             code=verdict.code,
             facts=_collect_facts(verdict),
-            command=verdict.command,
             duration=round(verdict.duration, 6),
             phases={name: round(seconds, 6) for name, seconds in verdict.phases.items()},
             checked_at=time.time(),
-        )
+        ).with_advice(verdict.bind_advice(self.remedies.context))
 
     # ------------------------------------------------------------ single attempts
 
@@ -472,8 +467,7 @@ class _ClusterChecks:
             ref, key = endpoint.trust
             summary = f"the CA certificate used for verification could not be read ({ref.kind} {ref.name}, key {key})"
             remedy = self.remedies.probe("trust", endpoint)
-            command = self.remedies.command("trust", endpoint)
-            return CheckOutcome("skipped", summary, (), remedy, code="tls-trust", command=command)
+            return CheckOutcome("skipped", summary, (), remedy, code="tls-trust")
         alpn = self.probes[endpoint.probe].alpn
         return await self._run_probe("tls-handshake", endpoint, tls.tls(target, self._trust(endpoint), alpn=alpn))
 
@@ -498,8 +492,7 @@ class _ClusterChecks:
         kind = "closed" if error.kind == "timeout" and check != "tcp-connect" else error.kind
         remedy = self.remedies.probe(kind, endpoint, is_host_rejected=error.is_host_rejected)
         code = f"{check.partition('-')[0]}-{error.kind}"
-        command = self.remedies.command(kind, endpoint)
-        return CheckOutcome("failed", error.words, error.evidence, remedy, error.phases, code=code, command=command)
+        return CheckOutcome("failed", error.words, error.evidence, remedy, error.phases, code=code)
 
 
 def _is_settled(check: str, verdict: CheckOutcome, unchanged_seconds: float) -> bool:

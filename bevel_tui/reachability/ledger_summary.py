@@ -52,7 +52,7 @@ def summarize_ledger_checks(
     nodes = [result for result in ledger if result.id == "protocol"]
     problems = sorted(filter(_is_problem, ledger), key=_rank_cause)
     if problems:
-        return blank.model_copy(update=_describe_problems(problems, nodes))
+        return blank.model_copy(update=_describe_problems(problems, nodes)).with_advice(problems[0].advice)
     proofs = [*_list_transactions(ledger, "ok"), *common(ledger)]
     return blank.model_copy(update=_describe_successes(proofs, _list_transactions(ledger, "skipped"), nodes))
 
@@ -79,8 +79,6 @@ def _describe_problems(problems: Sequence[CheckResult], nodes: Sequence[CheckRes
         "summary": summary,
         "code": _NOT_EVERYWHERE,
         "evidence": tuple(map(_quote, problems)),
-        "remedy": first.remedy,
-        "command": first.command,
     }
 
 

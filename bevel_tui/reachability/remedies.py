@@ -8,12 +8,47 @@ from dataclasses import dataclass
 from bevel_tui.reachability.dns_records import records, zone_line
 from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, describe_unpublishable, is_private
 from bevel_tui.reachability.protocols.streams import FailureKind
+from bevel_tui.records.commands import ShellCommand, kubectl
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import AddressStep, Endpoint
-from bevel_tui.records.text.shell import kubectl
 
 NO_AUTHORITY_REMEDY = (
     "Allow outgoing DNS traffic (port 53, UDP and TCP) to the zone's name servers, or add one of the zone's servers to "
     "dns.resolvers in the preset."
+)
+_UNTRUSTED = ("other-ca", "wrong-name", "trust", "tls")
+#: by `FailureKind`; ``{run}`` is the result of `Remedies.command`
+_PROBE_REMEDIES = {
+    **dict.fromkeys(
+        ("refused", "timeout", "unreachable"),
+        "No connection to port {port} was opened, so check the gateway and what is in front of it, "
+        "such as a load balancer or firewall: {run}.",
+    ),
+    **dict.fromkeys(
+        ("backend", "closed"),
+        "The address accepts connections, but the node's response does not arrive. Check whether the node is ready: {run}.",
+    ),
+    "default-certificate": "Check the gateway's routes: {run}; a route must match the host {host}. If none does, deploy again: release "
+    "{release} creates the route. Otherwise, check the route's TLS Secret, or verify that the gateway passes TLS "
+    "through (ingress-nginx needs --enable-ssl-passthrough).",
+    "route": "Check the gateway's routes: {run}. If none matches the host {host}, deploy again: release "
+    "{release} creates it. If one does, another server is responding: check the load balancer's "
+    "targets, and the EndpointSlices of the node's Service.",
+    "expired": "Replace the certificate; `bevel-tui diagnose` shows how. To inspect its Secret: {run}.",
+    **dict.fromkeys(_UNTRUSTED, "Compare the certificate with the CA certificate in key {key}: {run}."),
+    "old-protocol": "Enable TLS 1.2 or 1.3 on the component, or on the proxy in front of it. To check which server responds: {run}.",
+    "answer": "Read the component's log: {run}.",
+    "no-peers": "Check whether a NetworkPolicy or a DNS outage isolates the node; `bevel-tui diagnose` shows both. "
+    "Then check whether the p2p ports of the other nodes can be reached, and whether this node has "
+    "their addresses (static nodes, boot nodes) and the same genesis: {run}.",
+    "halted": "If other nodes are getting new blocks, check this node's connections to them. Otherwise, check "
+    "that the validators are ready and can reach each other: {run}.",
+    "unlisted": "Check whether these nodes are running, and whether their logs show that they can reach the network map: {run}.",
+}
+_ALLOW_HOST = (
+    "Add {host} to the hostnames that the node accepts (host-allowlist or "
+    "http.vhosts). If it is already listed, check the gateway's access rules and the node's log: "
+    "{run}."
 )
 
 
@@ -38,7 +73,7 @@ def advise_nat(gateway: AddressStep | None, addresses: Sequence[str], answered: 
 class Remedies:
     """Builds the remedies for one cluster.
 
-    `service` is the gateway's Service as ``namespace/name``, and `context` is the kubeconfig context, if known.
+    `service` is the gateway's Service as ``namespace/name``. The commands get `context` when a result is reported.
     """
 
     domain: str | None
@@ -59,23 +94,23 @@ class Remedies:
         return self.gateway is not None and bool(self.gateway.node_ports)
 
     @property
-    def _kubectl(self) -> str:
-        return kubectl(self.context)
-
-    @property
     def _service(self) -> str:
         namespace, _, name = self.service.rpartition("/")
         return f"-n {namespace} service {name}" if namespace else f"service {name}"
 
-    def address(self) -> str:
+    def address(self) -> Remedy:
         """Return the remedy for a gateway that has no address."""
         if self.uses_node_ports:
-            return f"Check that the gateway's Service has the type NodePort: {self._kubectl} get {self._service}."
-        return (
-            f"Check the Service's events: {self._kubectl} describe {self._service}. If the cluster has no load "
+            return (
+                Remedy("Check that the gateway's Service has the type NodePort: ")
+                + kubectl(None, f"get {self._service}")
+                + "."
+            )
+        return Remedy(
+            "Check the Service's events: {run}. If the cluster has no load "
             "balancer, set one up (MetalLB, `minikube tunnel` or a cloud provider's controller), or use node ports "
             "(clusters[].gateway_service)."
-        )
+        ).fill(run=kubectl(None, f"describe {self._service}"))
 
     def missing_service(self) -> str:
         """Return the remedy for a gateway whose Service does not exist."""
@@ -83,9 +118,13 @@ class Remedies:
             return f"Ask the gateway's owner to restore Service {self.service}, or correct clusters[].existing_gateway in the preset."
         return f"Deploy again to recreate Service {self.service}."
 
-    def port(self, port: int) -> str:
+    def port(self, port: int) -> Remedy:
         """Return the remedy for a port that is missing from the gateway's Service."""
-        return f"Deploy again to add port {port} to the gateway, or check the Service's ports: {self._kubectl} get {self._service}."
+        return (
+            Remedy(f"Deploy again to add port {port} to the gateway, or check the Service's ports: ")
+            + kubectl(None, f"get {self._service}")
+            + "."
+        )
 
     def create(self, host: str) -> str:
         """Return the remedy for a missing DNS record."""
@@ -124,102 +163,54 @@ class Remedies:
             "A new address requires a new genesis, which means a new network."
         )
 
-    def probe(self, kind: FailureKind, endpoint: Endpoint, *, is_host_rejected: bool = False) -> str:
+    def probe(self, kind: FailureKind, endpoint: Endpoint, *, is_host_rejected: bool = False) -> Remedy:
         """Return the remedy that follows from a probe's error alone, including `command`.
 
         For a fault on the path, it only names the part that the error narrows the search to. A trace finds the hop.
         """
         run = self.command(kind, endpoint)
-        match kind:
-            case "refused" | "timeout" | "unreachable":
-                return (
-                    f"No connection to port {endpoint.port} was opened, so check the gateway and what is in front of it, "
-                    f"such as a load balancer or firewall: {run}."
-                )
-            case "backend" | "closed":
-                return f"The address accepts connections, but the node's response does not arrive. Check whether the node is ready: {run}."
-            case "default-certificate":
-                return (
-                    f"Check the gateway's routes: {run}; a route must match the host {endpoint.host}. If none does, deploy again: release "
-                    f"{endpoint.release} creates the route. Otherwise, check the route's TLS Secret, or verify that the gateway passes TLS "
-                    "through (ingress-nginx needs --enable-ssl-passthrough)."
-                )
-            case "route":
-                return (
-                    f"Check the gateway's routes: {run}. If none matches the host {endpoint.host}, deploy again: release "
-                    f"{endpoint.release} creates it. If one does, another server is responding: check the load balancer's "
-                    "targets, and the EndpointSlices of the node's Service."
-                )
-            case "expired":
-                return f"Replace the certificate; `bevel-tui diagnose` shows how. To inspect its Secret: {run}."
-            case "other-ca" | "wrong-name" | "trust" | "tls":
-                if endpoint.trust is None:
-                    return f"Check the Secret that contains the component's certificate: {run}."
-                return f"Compare the certificate with the CA certificate in key {(*endpoint.authorities, endpoint.trust)[0][1]}: {run}."
-            case "old-protocol":
-                return f"Enable TLS 1.2 or 1.3 on the component, or on the proxy in front of it. To check which server responds: {run}."
-            case "answer" if is_host_rejected:
-                return (
-                    f"Add {endpoint.host} to the hostnames that the node accepts (host-allowlist or "
-                    "http.vhosts). If it is already listed, check the gateway's access rules and the node's log: "
-                    f"{run}."
-                )
-            case "answer":
-                return f"Read the component's log: {run}."
-            case "no-peers":
-                return (
-                    "Check whether a NetworkPolicy or a DNS outage isolates the node; `bevel-tui diagnose` shows both. "
-                    "Then check whether the p2p ports of the other nodes can be reached, and whether this node has "
-                    f"their addresses (static nodes, boot nodes) and the same genesis: {run}. "
-                    f"{self.restart(endpoint)}"
-                )
-            case "halted":
-                return (
-                    "If other nodes are getting new blocks, check this node's connections to them. Otherwise, check "
-                    f"that the validators are ready and can reach each other: {run}."
-                )
-            case "unlisted":
-                return f"Check whether these nodes are running, and whether their logs show that they can reach the network map: {run}."
+        key = (*endpoint.authorities, endpoint.trust)[0][1] if endpoint.trust else ""
+        text = _PROBE_REMEDIES[kind]
+        if kind == "answer" and is_host_rejected:
+            text = _ALLOW_HOST
+        elif kind in _UNTRUSTED and not key:
+            text = "Check the Secret that contains the component's certificate: {run}."
+        remedy = Remedy(text, run).fill(
+            run=run, key=key, host=endpoint.host, port=endpoint.port, release=endpoint.release
+        )
+        return remedy + " " + self.restart(endpoint) if kind == "no-peers" else remedy
 
-    def restart(self, endpoint: Endpoint) -> str:
+    def restart(self, endpoint: Endpoint) -> Remedy:
         """Return the advice to restart an Ethereum node.
 
         A restart can help because these nodes only resolve the hostnames of their static peers at startup.
         """
-        return (
-            "If the other nodes' names resolve and their p2p ports are open, this node may have outdated "
-            f"addresses for them. Restart the nodes one at a time: {self.restart_command(endpoint)}."
-        )
+        name = endpoint.service.partition(".")[0]  # the node's StatefulSet has the same name as its Service
+        run = kubectl(endpoint.service.partition(":")[0].partition(".")[2], f"delete pod {name}-0")
+        advice = "If the other nodes' names resolve and their p2p ports are open, this node may have outdated addresses for them."
+        return Remedy((f"{advice} Restart the nodes one at a time: ", run, "."), run)
 
-    def restart_command(self, endpoint: Endpoint) -> str:
-        """Return the command that restarts a node by deleting its pod.
-
-        The node's StatefulSet has the same name as its Service.
-        """
-        name, _, namespace_and_port = endpoint.service.partition(".")
-        return f"{self._kubectl} -n {namespace_and_port.partition(':')[0]} delete pod {name}-0"
-
-    def command(self, kind: FailureKind, endpoint: Endpoint) -> str:
+    def command(self, kind: FailureKind, endpoint: Endpoint) -> ShellCommand:
         """Return the kubectl command that shows more details about this kind of failure."""
         name, _, namespace_and_port = endpoint.service.partition(".")
         namespace = namespace_and_port.partition(":")[0]
         match kind:
             case "refused" | "timeout" | "unreachable":
-                return f"{self._kubectl} describe {self._service}"
+                return kubectl(None, f"describe {self._service}")
             case "route" | "default-certificate":
-                return f"{self._kubectl} get ingress,mapping,tcpmapping -A"
+                return kubectl(None, "get ingress,mapping,tcpmapping -A")
             case "backend" | "closed":
-                return f"{self._kubectl} -n {namespace} get endpoints {name}"
+                return kubectl(namespace, f"get endpoints {name}")
             case "other-ca" | "wrong-name" | "expired" | "trust" | "tls":
                 if endpoint.trust is None:
-                    return f"{self._kubectl} -n {namespace} get secrets"
+                    return kubectl(namespace, "get secrets")
                 ref, key = (*endpoint.authorities, endpoint.trust)[0]
                 # Print only the certificate, because a Secret also contains the private key.
                 field = f'index .data "{key}"'
                 template = f"base64decode ({field})" if ref.kind == "Secret" else field
-                get = f"{self._kubectl} -n {ref.namespace or namespace} get {ref.kind.lower()} {ref.name}"
-                return f"{get} -o go-template='{{{{{template}}}}}'"
+                get = f"get {ref.kind.lower()} {ref.name}"
+                return kubectl(ref.namespace or namespace, f"{get} -o go-template='{{{{{template}}}}}'")
             case "answer" | "no-peers" | "old-protocol":
-                return f"{self._kubectl} -n {namespace} logs service/{name} --all-containers --tail=50"
+                return kubectl(namespace, f"logs service/{name} --all-containers --tail=50")
             case "halted" | "unlisted":
-                return f"{self._kubectl} get pods -A -o wide"
+                return kubectl(None, "get pods -A -o wide")

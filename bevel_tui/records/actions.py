@@ -6,7 +6,8 @@ from typing import Literal, Protocol
 
 from pydantic import BaseModel, ConfigDict, PrivateAttr
 
-from bevel_tui.records.commands import ShellCommand, parse_command
+from bevel_tui.records.command_parsing import parse_command
+from bevel_tui.records.commands import ShellCommand
 
 ActionKind = Literal["restart-pod", "rerun-job", "retry-release", "rollback", "put-back", "rerun-checks"]
 

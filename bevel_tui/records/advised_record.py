@@ -9,7 +9,8 @@ from typing import Self
 
 from pydantic import BaseModel, ConfigDict, PrivateAttr
 
-from bevel_tui.records.commands import ShellCommand, parse_command
+from bevel_tui.records.command_parsing import parse_remedy
+from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.remedy import Remedy, make_remedy
 
 
@@ -24,7 +25,7 @@ class AdvisedRecord(BaseModel):
         text, command = self.__dict__["remedy"] or "", self.__dict__["command"]
         if self._advice.render() == (text, command):
             return self._advice
-        return Remedy(text, parse_command(command))
+        return parse_remedy(text, command)
 
     def with_advice(self, advice: str | Remedy | None, command: ShellCommand | None = None) -> Self:
         """Return a copy whose `remedy`, `command` and, if it has one, `effect` are rendered from these values."""

@@ -1,12 +1,11 @@
-"""The commands that findings and repairs suggest, as values.
+"""The commands that findings, checks and repairs suggest, as values.
 
 A rule says what to run, without knowing how this machine reaches the cluster. `CommandAccess` is added at the end, and
-`ShellCommand.render` produces the text. Only commands in stored formats, such as check results, are parsed.
+`ShellCommand.render` produces the text. `command_parsing` reads it back from stored results.
 """
 
 from __future__ import annotations
 
-import re
 from dataclasses import dataclass, replace
 from typing import Literal, NamedTuple, get_args
 
@@ -44,7 +43,8 @@ _DATA_KINDS = (
     "customresource",
     "node",
 )
-_STORED_OPTIONS = re.compile(rf"(?:(?:--kubeconfig|--(?:kube-)?context|-n) {shell.SHELL_WORD.pattern} )*")
+#: stands for the network in a check's command; the command line prints the user's own option instead
+ANY_PRESET = "--preset FILE"
 
 
 class CommandAccess(NamedTuple):
@@ -73,8 +73,6 @@ class ShellCommand:
     network: str = ""
     preset_option: str = ""
     access: CommandAccess | None = None
-    #: the options of a stored command, which already select its cluster
-    stored_options: str | None = None
     #: what to run if this command fails, what reads its output, and what to run after it has succeeded
     otherwise: ShellCommand | None = None
     pipe: ShellCommand | None = None
@@ -110,8 +108,17 @@ class ShellCommand:
         return replace(self, then=self.then.and_then(command) if self.then else command)
 
     def bind(self, access: CommandAccess | None) -> ShellCommand:
-        """Return the command for a cluster, unless it already has one."""
-        return replace(self, access=self.access or access)
+        """Return the command for a cluster. If it already has a context, it only gains the kubeconfig that defines it."""
+        own = self.access
+        if own and access and own.context:
+            file = access.cluster_kubeconfig if own.context == access.context else None
+            shared_file = own.shared_kubeconfig or access.shared_kubeconfig
+            access = CommandAccess(own.context, own.cluster_kubeconfig or file, shared_file)
+        return replace(self, access=access or own)
+
+    def for_context(self, context: str | None) -> ShellCommand:
+        """Return the command for a kubeconfig context, or for the current one if it is None."""
+        return self.bind(CommandAccess(context or ""))
 
     def render(self) -> str:
         """Return the command line. Without access, it has the placeholder CONTEXT."""
@@ -128,10 +135,10 @@ class ShellCommand:
         return text
 
     def _list_words(self, access: CommandAccess) -> tuple[str, ...]:
-        if self.subcommand == "restore" and self.stored_options is None:
+        if self.subcommand == "restore":
             file = f"--kubeconfig {shell.quoted(access.kubeconfig)}" if access.kubeconfig else ""
             return self.program, *self.arguments, file, "--context", shell.quoted(access.context)
-        if self.subcommand not in {"", "restore"}:
+        if self.subcommand:
             file = f"--kubeconfig {shell.quoted(access.shared_kubeconfig)}" if access.shared_kubeconfig else ""
             file = "" if "--kubeconfig" in self.arguments else file
             return (
@@ -141,9 +148,6 @@ class ShellCommand:
                 *self.arguments[1:],
                 file,
             )
-        if self.stored_options is not None:
-            text = f"{self.program} {self.stored_options}{' '.join(self.arguments)}"
-            return (shell.use_kubeconfig(shell.in_context(text.rstrip(), access.context), access.kubeconfig),)
         if self.program in {"kubectl", "helm"} and self.verb != "config":
             start = shell.kubectl if self.program == "kubectl" else shell.helm
             return start(access.context, self.namespace, kubeconfig=access.kubeconfig), *self.arguments
@@ -173,7 +177,12 @@ def kubectl(namespace: str | None, words: str) -> ShellCommand:
 
 def bevel_tui_command(network: str, words: str = "deploy") -> ShellCommand:
     """Return a bevel-tui command that uses the preset stored in a network's clusters."""
-    return ShellCommand("bevel-tui", tuple(words.split()), network=network)
+    return ShellCommand("bevel-tui", tuple(shell.SHELL_WORD.findall(words)), network=network)
+
+
+def build_json_request(url: str, body: str) -> ShellCommand:
+    """Return the curl command that posts a JSON document."""
+    return ShellCommand("curl", ("-s", "-H", "'Content-Type: application/json'", "-d", shell.quoted(body), url))
 
 
 def build_rollback(release: str, namespace: str, revision: int) -> ShellCommand:
@@ -183,21 +192,3 @@ def build_rollback(release: str, namespace: str, revision: int) -> ShellCommand:
     """
     rollback = ShellCommand("helm", ("rollback", shell.quoted(release), str(revision)), namespace)
     return replace(rollback, arguments=(*rollback.arguments, "--force-conflicts"), otherwise=rollback)
-
-
-def parse_command(text: str | None, network: str = "") -> ShellCommand | None:
-    """Parse the command of a stored result. `network` replaces its placeholder ``--preset FILE``."""
-    words = shell.SHELL_WORD.findall(text or "")
-    if not words:
-        return None
-    end = next((index for index, word in enumerate(words) if word in {"&&", "||", "|"}), len(words))
-    rest = " ".join(words[1:end])
-    if network:
-        rest = rest.replace("--preset FILE", network)
-    options = _STORED_OPTIONS.findall(rest)[0]
-    arguments = shell.SHELL_WORD.findall(rest.removeprefix(options))
-    is_named = words[0] == "bevel-tui" and len(arguments) > 1 and arguments[0] != "restore" and arguments[1][0] != "-"
-    name = arguments.pop(1) if is_named else ""
-    following = {words[end]: parse_command(" ".join(words[end + 1 :]), network)} if end < len(words) else {}
-    command = ShellCommand(words[0], tuple(arguments), network=name, stored_options=options)
-    return replace(command, then=following.get("&&"), otherwise=following.get("||"), pipe=following.get("|"))

@@ -12,7 +12,7 @@ from enum import IntEnum
 from string import Formatter
 
 from bevel_tui.records.commands import CommandAccess, ShellCommand
-from bevel_tui.records.text.shell import in_context, use_kubeconfig
+from bevel_tui.records.errors import BevelError, Code
 
 
 class Basis(IntEnum):
@@ -52,16 +52,15 @@ class Remedy:
     def bind(self, access: CommandAccess | None) -> Remedy:
         """Return the remedy with all of its commands bound to a cluster."""
         parts = tuple(part if isinstance(part, str) else part.bind(access) for part in self.parts)
-        if access:
-            parts = tuple(
-                use_kubeconfig(in_context(p, access.context), access.kubeconfig) if isinstance(p, str) else p
-                for p in parts
-            )
         return replace(self, words=parts, command=self.command and self.command.bind(access))
 
     def fill(self, **values: object) -> Remedy:
-        """Return the remedy with its placeholders filled in."""
-        return replace(self, words=self.text.format(**values)) if list_placeholders(self.text) else self
+        """Return the remedy with its placeholders filled in. A command remains a value."""
+        parts: list[str | ShellCommand] = []
+        for literal, name, _, _ in Formatter().parse(self.text):
+            value = values[name] if name else ""
+            parts += literal, value if isinstance(value, ShellCommand) else str(value)
+        return replace(self, words=tuple(parts)) if list_placeholders(self.text) else self
 
     def includes(self, *shared: Remedy) -> bool:
         """Return whether any of the `shared` remedies is part of this one."""
@@ -95,6 +94,14 @@ class Explanation:
     def advise(self, advice: str | Remedy) -> Explanation:
         """Return a copy with other advice, but the same command."""
         return replace(self, remedy=make_remedy(advice, self.remedy.command))
+
+
+class StepDataError(BevelError):
+    """An object lacks the data that a step needs. The step binds `advice` to its cluster."""
+
+    def __init__(self, message: str, advice: Remedy) -> None:
+        super().__init__(Code.STEP_FAILED, message, remedy=advice.text)
+        self.advice = advice
 
 
 def make_remedy(advice: str | Remedy, command: ShellCommand | None = None) -> Remedy:

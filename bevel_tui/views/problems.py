@@ -97,10 +97,9 @@ def _describe_location(finding: Finding) -> str:
 
 def from_check(check: CheckResult) -> Problem:
     """Convert a failed check, or a check with a warning, to a problem."""
-    from bevel_tui.records.commands import parse_command
     from bevel_tui.views.checks import about
 
-    command = parse_command(check.command)
+    command = check.advice.command
     traced_cause = check.trace.cause if check.trace else ""
     is_named = about(check) == check.summary and not traced_cause
     return Problem(

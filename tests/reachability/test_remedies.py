@@ -18,4 +18,4 @@ def test_logs_are_asked_of_the_endpoints_service(preset: str) -> None:
     endpoint = next(e for s in build(load(preset)).steps if isinstance(s, CheckStep) for e in s.endpoints)
     name, _, space = endpoint.service.partition(":")[0].partition(".")
     command = Remedies(None, (), 60, "gw/gw", "east").command("answer", endpoint)
-    assert command.startswith(f"kubectl --context east -n {space} logs service/{name} ")
+    assert command.for_context("east").render().startswith(f"kubectl --context east -n {space} logs service/{name} ")

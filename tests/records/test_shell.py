@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import bevel_tui
-from bevel_tui.records.text.shell import helm, in_context, kubectl, quoted
+from bevel_tui.records.text.shell import helm, kubectl, quoted
 
 WORDS = (
     "east",
@@ -57,12 +57,6 @@ def test_commands_name_their_cluster() -> None:
     assert kubectl("office east", "alpha") == "kubectl --context 'office east' -n alpha"
     assert kubectl(None) == "kubectl"
     assert helm("east", kubeconfig="my files/config") == "helm --kubeconfig 'my files/config' --kube-context east"
-
-
-def test_a_context_is_quoted_where_it_is_put_in_later() -> None:
-    text = "See: kubectl --context CONTEXT get pods, or helm --kube-context CONTEXT list"
-    wanted = "See: kubectl --context 'a \\1 b' get pods, or helm --kube-context 'a \\1 b' list"
-    assert in_context(text, r"a \1 b") == wanted
 
 
 def test_no_other_module_quotes_or_names_a_context_itself() -> None:

@@ -9,7 +9,7 @@ from bevel_tui import api
 from bevel_tui.api.backup import restore_backup, take_backup
 from bevel_tui.api.repairs import is_fix, list_repairs
 from bevel_tui.diagnosis.rules.manual_changes import list_read_objects
-from bevel_tui.records.commands import parse_command
+from bevel_tui.records.command_parsing import parse_command
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot_file import from_tree

@@ -91,4 +91,4 @@ def test_the_remedy_for_an_untrusted_certificate_prints_only_the_certificate():
     command = Remedies("test", addresses=(), ttl=60, service="edge/gateway", context="east").command(
         "other-ca", endpoint
     )
-    assert command.endswith("""get secret node-tls -o go-template='{{base64decode (index .data "ca.crt")}}'""")
+    assert command.render().endswith("""get secret node-tls -o go-template='{{base64decode (index .data "ca.crt")}}'""")

@@ -37,7 +37,7 @@ from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.simulation import CONFIGMAP_KEY, Simulation
 from bevel_tui.records.survey import SurveyRow
-from bevel_tui.records.text.shell import in_context, quoted
+from bevel_tui.records.text.shell import quoted
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
 #: timeouts in seconds for the cluster's version, and then for all other data
@@ -268,13 +268,13 @@ def _add_checks(row: SurveyRow, facts: ClusterFacts) -> SurveyRow:
     The checks assume a network that has a gateway and uses the default StorageClass.
     """
     balancer = check_load_balancer(facts)
-    problems = (check_ip_family(facts), check_storage(facts), balancer.problem)
+    problems = (check_ip_family(facts), check_storage(facts, context=row.context), balancer.problem)
     return replace(
         row,
         load_balancer=balancer.is_available,
         load_balancer_why=balancer.reason,
         has_private_addresses=has_private_addresses(facts),
-        problems=tuple(replace(each, remedy=in_context(each.remedy, row.context)) for each in problems if each),
+        problems=tuple(filter(None, problems)),
     )
 
 

@@ -6,8 +6,10 @@ import json
 from collections.abc import Sequence
 
 from bevel_tui.diagnosis.preflight.facts import ClusterFacts, is_eks_auto_mode
+from bevel_tui.records.commands import CommandAccess, kubectl
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.problem import Problem
+from bevel_tui.records.remedy import Explanation, Remedy, make_remedy
 from bevel_tui.records.text.shell import quoted
 
 DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
@@ -40,10 +42,12 @@ def find_default_class(classes: Sequence[Object]) -> KubeObject | None:
     return max(defaults, key=lambda candidate: candidate.meta.text("creationTimestamp"), default=None)
 
 
-def check_storage(facts: ClusterFacts, class_name: str | None = None, claims: int = 1) -> Problem | None:
+def check_storage(
+    facts: ClusterFacts, class_name: str | None = None, claims: int = 1, context: str = ""
+) -> Problem | None:
     """Report why new claims would stay Pending.
 
-    `claims` is their number, and `class_name` is None for the default class.
+    `claims` is their number, and `class_name` is None for the default class. `context` is used in commands.
     """
     if not facts.is_readable("StorageClass"):
         return None
@@ -51,7 +55,8 @@ def check_storage(facts: ClusterFacts, class_name: str | None = None, claims: in
     chosen = next((entry for entry in usable if entry.name == class_name), None)
     chosen = chosen if class_name else find_default_class(usable)
     if chosen is None:
-        return describe_missing_class(facts, class_name)
+        missing = describe_missing_class(facts, class_name)
+        return Problem(missing.cause, missing.remedy.bind(CommandAccess(context)).text, code=missing.code)
     if chosen.text("provisioner") == _NO_PROVISIONER:
         return check_static_volumes(facts, chosen, claims)
     return _check_provisioner(facts, chosen)
@@ -62,24 +67,25 @@ def _list_usable_classes(facts: ClusterFacts) -> list[KubeObject]:
     return [entry for entry in facts.list_views("StorageClass") if entry.text("provisioner") not in unusable_drivers]
 
 
-def describe_missing_class(facts: ClusterFacts, class_name: str | None) -> Problem:
+def describe_missing_class(facts: ClusterFacts, class_name: str | None) -> Explanation:
     """Return the problem to report if a StorageClass does not exist, or if the cluster has no default class."""
     names = sorted(entry.name for entry in _list_usable_classes(facts))
     cause = f"the cluster has no StorageClass {class_name}" if class_name else "the cluster has no default StorageClass"
     if len(names) < len(facts.list_views("StorageClass")):
         cause += " that works with EKS Auto Mode"
     choice = f"set `clusters[].storage.class` in the preset to one of: {', '.join(names)}"
+    remedy: str | Remedy
     if names and class_name:
         remedy = f"Create the StorageClass. Before the first deployment, you can also {choice}."
     elif names:
-        mark = f"kubectl --context CONTEXT annotate --overwrite storageclass {quoted(names[0])} {DEFAULT_CLASS}=true"
-        remedy = f"Before the first deployment, {choice}. Or mark a class as the default: `{mark}`."
+        mark = kubectl(None, f"annotate --overwrite storageclass {quoted(names[0])} {DEFAULT_CLASS}=true")
+        remedy = Remedy(f"Before the first deployment, {choice}. Or mark a class as the default: `") + mark + "`."
     elif is_eks_auto_mode(facts.nodes):
         remedy = f"Create a StorageClass with the provisioner {_AUTO_MODE_DRIVER}, and set `clusters[].storage.class` to its name."
     else:
         wanted = f"the StorageClass {class_name}" if class_name else "a default StorageClass"
         remedy = f"Install a storage driver, such as Longhorn or local-path-provisioner, with {wanted}."
-    return Problem(cause, remedy, code="PVC-NOSC")
+    return Explanation(cause, make_remedy(remedy), "PVC-NOSC")
 
 
 def check_static_volumes(facts: ClusterFacts, storage_class: KubeObject, claims: int) -> Problem | None:

@@ -6,11 +6,13 @@ The rule only summarizes the results of the exposure checks, so that all command
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.indexes import group_pairs
-from bevel_tui.records.commands import parse_command
+from bevel_tui.records.commands import ANY_PRESET
 from bevel_tui.records.findings import FindingDraft
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import Snapshot
 
 
@@ -20,14 +22,18 @@ def report_exposed_organizations(snapshot: Snapshot) -> Iterator[FindingDraft]:
     exposures = (c for c in snapshot.checks if c.category == "exposure" and c.status in {"warning", "failed"})
     groups = group_pairs(((check.cluster, check.facts.get("organization", check.target)), check) for check in exposures)
     for (cluster, organization), results in groups.items():
-        command = next((result.command for result in results if result.command), None)
+        command = next((result.advice.command for result in results if result.command), None)
         owners = (
             one.name for one in snapshot.networks if cluster in one.clusters and organization in one.organizations
         )
+        if command and command.network == ANY_PRESET:
+            command = replace(command, network=next(owners, ANY_PRESET))
+        remedies = {result.remedy: result.advice for result in results if result.remedy}
+        first, *others = remedies.values() or [Remedy()]
         yield ClusterItem(cluster, "Organization", "", organization).report(
             "EXPOSED",
             f"Organization {organization} exposes more than it needs to.",
-            " ".join(dict.fromkeys(result.remedy for result in results if result.remedy)),
-            command=parse_command(command, next(owners, "")),
+            sum((" " + other for other in others), first),
+            command=command,
             evidence=(result.summary for result in results),
         )

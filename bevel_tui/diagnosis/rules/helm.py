@@ -34,7 +34,7 @@ from bevel_tui.diagnosis.relations.network_presence import (
 from bevel_tui.diagnosis.rules.dependencies import list_missing, locate_release
 from bevel_tui.diagnosis.rules.not_yet_created import find_lost_organizations, find_organizations_with_keys, is_gone
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl, parse_command
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import Remedy
@@ -222,7 +222,7 @@ def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckRes
     return ClusterItem(refusal.cluster, kind, refusal.facts.get("namespace", ""), name).report(
         code,
         cause,
-        refusal.remedy or NO_REMEDY,
+        refusal.advice or NO_REMEDY,
         command=build_unblocking_command(refusal),
         evidence=refusal.evidence,
         severity="error",
@@ -258,8 +258,8 @@ def report_failed_run(snapshot: Snapshot) -> Iterator[FindingDraft]:
             yield locate_release(step).report(
                 "RUN-FAILED",
                 f"The last deployment of network {network.name} failed at {result.target}: {result.summary}.",
-                result.remedy or "Correct the cause, then deploy again. The deployment resumes where it stopped.",
-                command=parse_command(result.command) or bevel_tui_command(network.name),
+                result.advice or "Correct the cause, then deploy again. The deployment resumes where it stopped.",
+                command=result.advice.command or bevel_tui_command(network.name),
                 evidence=result.evidence,
             )
 

@@ -20,10 +20,10 @@ from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.steps import CheckStep
-from bevel_tui.records.text.shell import kubectl
 
 
 async def check_network(run: Run) -> bool:
@@ -71,9 +71,7 @@ async def check_network(run: Run) -> bool:
 
 def _account_for_refusals(event: CheckDone, refusals: list[CheckResult]) -> CheckDone:
     """Add a warning to a check's remedy if a deployment would be refused, because many remedies end in one."""
-    if not event.result.remedy:
-        return event
-    result = event.result.model_copy(update={"remedy": warn_about_refusals(event.result.remedy, refusals)})
+    result = event.result.with_advice(warn_about_refusals(event.result.advice, refusals))
     return event.model_copy(update={"result": result})
 
 
@@ -98,9 +96,7 @@ async def _check_unreadable_cluster(
         summary=error.message,
         code=f"cluster-{error.code}",
         evidence=error.details,
-        remedy=error.remedy,
-        command=f"{kubectl(run.network.cluster(step.cluster).context)} version",
-    )
+    ).with_advice(error.remedy, kubectl(None, "version").for_context(run.network.cluster(step.cluster).context))
     run.emit(CheckDone(step=step.id, result=result))
     await check_unmanaged_cluster(reach, managed_access, step, run.emit)
     return Result.failed(error.message, error.remedy)

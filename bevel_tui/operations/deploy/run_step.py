@@ -20,10 +20,11 @@ from bevel_tui.operations.deploy.probe import cross_cluster_checks
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHold
 from bevel_tui.plan.ownership import list_required_clusters
+from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
+from bevel_tui.records.remedy import StepDataError
 from bevel_tui.records.steps import ReleaseStep, Step
-from bevel_tui.records.text.shell import in_context
 
 #: Errors caused by this machine, such as a full disk, too many open files or an unwritable temporary directory.
 _LOCAL_REMEDIES = {
@@ -71,7 +72,8 @@ async def run_step(ctx: RunContext, step: Step, hold: TaskHold, budget: float | 
     except BevelError as error:
         if error.code in {Code.CHART_MISSING, Code.CHART_RENDER, Code.ACCESS_DENIED}:
             ctx.progress.codes.add(error.code)
-        remedy = in_context(error.remedy, _get_context(ctx, step))
+        access = CommandAccess(_get_context(ctx, step))
+        remedy = error.advice.bind(access).text if isinstance(error, StepDataError) else error.remedy
         return Result.failed(" ".join((error.message, *error.details)), remedy, code=error.code)
     except ApiError as error:
         return _explain_api_error(ctx, step, error)

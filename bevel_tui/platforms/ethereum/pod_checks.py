@@ -19,8 +19,9 @@ from bevel_tui.reachability.ledger_facts import NODE, PEERS
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.records.text.shell import quoted
 
 __all__ = ["compare", "evaluate", "questions", "should_retry"]
 
@@ -87,7 +88,7 @@ def _convert_to_results(
     options = f"{{method:'POST',body:JSON.stringify({PEERS_REQUEST})}}"
     script = f"fetch('http://127.0.0.1:{ADMINISTRATION_PORT}',{options}).then(r=>r.text()).then(console.log)"
     request = f"node --eval {quoted(script)}"
-    command = f"{kubectl(report.context, namespace)} exec {name}-0 -c {CONTAINER} -- {request}"
+    command = kubectl(namespace, f"exec {name}-0 -c {CONTAINER} -- {request}").for_context(report.context)
     answer = partial(CheckResult, cluster=endpoint.cluster, target=endpoint.url, status="ok", summary="")
-    yield answer(id="protocol", facts={NODE: own_id}, command=command)
+    yield answer(id="protocol", facts={NODE: own_id}).with_advice(None, command)
     yield answer(id="ledger-peers", facts={PEERS: " ".join(peers)})

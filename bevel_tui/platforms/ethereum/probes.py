@@ -29,6 +29,7 @@ from bevel_tui.reachability.protocols.http import as_json, http, quote_response,
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.commands import build_json_request
 
 MESH = "ledger-mesh"
 #: the maximum number of peers of a Besu node (besu-node, p2p.maxPeers); GoQuorum allows 50
@@ -129,10 +130,11 @@ def _report_missing_peers(node: CheckResult, graph: _PeerGraph) -> CheckResult |
         summary=f"no connection to {', '.join(names[: 2 if more else 3])}{more}",
         evidence=(f"peers: {others - len(names)} of {others} other nodes", *(f"missing: {name}" for name in names)),
         code="ledger-missing-peers",
-        remedy="Check whether the p2p ports of the missing nodes can be reached (see the tcp-connect and cluster-path checks), "
+    ).with_advice(
+        "Check whether the p2p ports of the missing nodes can be reached (see the tcp-connect and cluster-path checks), "
         "and whether each side's static node list has the correct address for the other side. If everything is correct, the node "
         "started before the DNS records existed. In that case, delete its pod.",
-        command=node.command or f"curl -s -H 'Content-Type: application/json' -d '{PEERS_REQUEST}' {node.target}",
+        node.advice.command or build_json_request(node.target, PEERS_REQUEST),
     )
 
 

@@ -17,6 +17,7 @@ from bevel_tui.platforms.ethereum.probes import call
 from bevel_tui.reachability.ledger_probes import TRANSACTION, NodeInterface
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import build_json_request
 from bevel_tui.tasks import gather_or_stop
 
 #: the gas cost of a plain transfer (Ethereum yellow paper, G_transaction)
@@ -63,15 +64,12 @@ async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], timeout
     missing = ", ".join(f"{reader.url} ({reader.cluster})" for reader, block in outcomes if block is None)
     if missing:
         body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_getTransactionReceipt", "params": [transaction]})
-        command = f"curl -s -H 'Content-Type: application/json' -d '{body}' {sender.url}"
         return report(
             status="failed",
             summary=f"a transaction sent in {sender.cluster} could not be read from {missing} within {took:.0f} s",
             code="ledger-lost-transaction",
             evidence=evidence,
-            remedy=LOST_REMEDY,
-            command=command if sender.trust is None else None,
-        )
+        ).with_advice(LOST_REMEDY, build_json_request(sender.url, body) if sender.trust is None else None)
     clusters = ", ".join(dict.fromkeys(reader.cluster for reader in readers))
     summary = f"a transaction sent in {sender.cluster} was read in {clusters} after {took:.1f} s (block {blocks[0]})"
     return report(status="ok", summary=summary, evidence=evidence)

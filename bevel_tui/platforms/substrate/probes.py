@@ -18,8 +18,8 @@ from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_TOOL, HostProbe
 from bevel_tui.records.checks import CheckResult, CheckStatus
+from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.records.text.shell import kubectl
 
 HEALTH = "ledger-health"
 FINALITY = "ledger-finality"
@@ -142,9 +142,8 @@ def _evaluate_node(report: PodReport, endpoint: Endpoint, others: int) -> CheckR
     ) -> CheckResult:
         return CheckResult(
             id=HEALTH, category="ledger", cluster=endpoint.cluster, target=f"http://{host}:{port}", status=status,
-            summary=summary, code=code, remedy=remedy, evidence=evidence, vantage=report.cluster,
-            command=_make_logs_command(report, endpoint) if code else None,
-        )  # fmt: skip
+            summary=summary, code=code, evidence=evidence, vantage=report.cluster,
+        ).with_advice(remedy, _make_logs_command(report, endpoint) if code else None)  # fmt: skip
 
     if report.probe_log is None:
         return result("skipped", f"not checked: {report.skipped}")
@@ -192,6 +191,6 @@ def _parse_health(answer: str) -> tuple[int, bool] | None:
         return None
 
 
-def _make_logs_command(report: PodReport, endpoint: Endpoint) -> str:
+def _make_logs_command(report: PodReport, endpoint: Endpoint) -> ShellCommand:
     name, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")
-    return f"{kubectl(report.context, namespace)} logs service/{name} --all-containers --tail=50"
+    return kubectl(namespace, f"logs service/{name} --all-containers --tail=50").for_context(report.context)

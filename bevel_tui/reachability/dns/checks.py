@@ -181,7 +181,8 @@ class NameChecks:
             line = f"{' '.join((behind or self.addresses)[:1])} {host}"
             fault = replace(fault, remedy=f"Add {line} to {self.resolver.hosts_file} on this machine.")
         status: CheckStatus = "failed" if fault.severity == "error" else "warning"
-        return CheckOutcome(status, fault.cause, evidence, fault.remedy, addresses=answered, code=fault.code)
+        remedy = fault.remedy or self.remedies.address()
+        return CheckOutcome(status, fault.cause, evidence, remedy, addresses=answered, code=fault.code)
 
     async def _find_target_fault(self, mismatch: TargetMismatch, *, is_from_hosts_file: bool) -> Problem | None:
         fault = explain_wrong_answers.target_fault(mismatch, self.remedies)

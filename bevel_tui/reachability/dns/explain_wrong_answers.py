@@ -140,7 +140,7 @@ def target_fault(mismatch: TargetMismatch, remedies: Remedies) -> Problem | None
         return _find_missing_gateway_address(mismatch, answered, right, gateway_names, remedies)
     if gateway_names and not mismatch.behind:
         summary = f"the gateway's own name {gateway_names[0]} has no address, so no name can resolve to the gateway"
-        return Problem(summary, remedies.address(), code="dns-gateway-name")
+        return Problem(summary, code="dns-gateway-name")  # the remedy is `Remedies.address`
     wrong = answered - right
     if is_proxied(wrong):
         return Problem(

@@ -15,6 +15,7 @@ from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns import external_dns_log
 from bevel_tui.reachability.dns_records import is_in_domain
 from bevel_tui.records.checks import CheckStatus
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.gateways.external_dns_annotations import (
     ANNOTATIONS,
     CREDENTIAL_KEYS,
@@ -23,7 +24,7 @@ from bevel_tui.records.gateways.external_dns_annotations import (
     advise_credentials,
 )
 from bevel_tui.records.objects import ContainerSpec, JsonView, Object, PodSpec, Workload
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.records.remedy import Remedy
 
 CHECK = "external-dns"
 
@@ -259,7 +260,6 @@ class ExternalDnsFacts:
     error: str = ""
     answered: bool = True
     missing_secret: str = ""
-    context: str = "CONTEXT"
     is_private: bool | None = None
     zone: str | None = None
 
@@ -393,27 +393,23 @@ def _explain_missing_pod(facts: ExternalDnsFacts, controller: ExternalDnsControl
     name = controller.full_name
     secret = facts.missing_secret
     if secret:
-        command = advise_credentials(facts.context, controller.namespace, secret, controller.key_of(secret))
+        command = advise_credentials(controller.namespace, secret, controller.key_of(secret))
         summary = f"external-dns {name} cannot start, because Secret {secret} does not exist"
-        remedy = f"Save the credentials in the file named in this command, then run it: {command}"
+        remedy = Remedy("Save the credentials in the file named in this command, then run it: ") + command
         return CheckOutcome("failed", summary, (), remedy, code="external-dns-credentials", command=command)
     summary = f"external-dns {name} has no ready pod" + (f": {facts.error}" if facts.error else "")
-    remedy = (
-        f"Read the external-dns log: {kubectl(facts.context, controller.namespace)} logs deployment/{controller.name}"
-    )
+    remedy = Remedy("Read the external-dns log: ") + kubectl(controller.namespace, f"logs deployment/{controller.name}")
     return _make_failure("external-dns-not-ready", summary, remedy)
 
 
 def _explain_logged_error(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
-    start = kubectl(facts.context, controller.namespace)
-    remedy = external_dns_log.advise(facts.error)
+    remedy = Remedy(external_dns_log.advise(facts.error))
     if controller.secrets:
-        remedy += (
-            f" If you change its Secret, restart external-dns: {start} rollout restart deployment/{controller.name}"
-        )
+        remedy += " If you change its Secret, restart external-dns: "
+        remedy += kubectl(controller.namespace, f"rollout restart deployment/{controller.name}")
     status: CheckStatus = "failed" if facts.answered else "warning"
     summary = f"external-dns {controller.full_name} reports an error: {facts.error}"
-    command = f"{start} logs deployment/{controller.name}"
+    command = kubectl(controller.namespace, f"logs deployment/{controller.name}")
     return CheckOutcome(status, summary, (), remedy, code="external-dns-error", command=command)
 
 
@@ -457,5 +453,5 @@ def owner_of(text: str) -> str | None:
     return fields.get("external-dns/owner") if fields.get("heritage") == "external-dns" else None
 
 
-def _make_failure(code: str, summary: str, remedy: str, *evidence: str) -> CheckOutcome:
+def _make_failure(code: str, summary: str, remedy: str | Remedy, *evidence: str) -> CheckOutcome:
     return CheckOutcome("failed", summary, evidence, remedy, code=code)

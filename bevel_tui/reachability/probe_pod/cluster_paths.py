@@ -444,10 +444,8 @@ def _make_result(id: str, cluster: str, target: str, report: PodReport, verdict:
         summary=verdict.words,
         code=verdict.code,
         evidence=verdict.evidence,
-        remedy=verdict.remedy,
-        command=verdict.command,
         facts=verdict.facts,
         duration=round(report.took, 6) if id == POD else 0.0,
         vantage=report.cluster,
         checked_at=report.finished_at,
-    )
+    ).with_advice(verdict.bind_advice(report.context))

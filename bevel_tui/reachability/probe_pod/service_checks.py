@@ -13,9 +13,9 @@ from typing import NamedTuple
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_TOOL, TIMED_OUT, HostProbe, Try
 from bevel_tui.records.checks import CheckResult, CheckStatus
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.kubernetes.cluster_dns import DEFAULT_DOMAIN
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.records.text.shell import kubectl
 
 _WORDS = {
     "refused": "the connection is refused",
@@ -94,9 +94,8 @@ def _evaluate_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes)
     namespace_name = endpoint.service.partition(":")[0].partition(".")[2]
     return CheckResult(
         id="protocol", category="ledger", cluster=endpoint.cluster, target=f"{endpoint.url} ({endpoint.service})",
-        status=verdict.status, summary=verdict.summary, code=verdict.code, remedy=remedy, evidence=verdict.evidence,
-        vantage=report.cluster, command=f"{kubectl(report.context, namespace_name)} get pods,endpointslices" if remedy else None,
-    )  # fmt: skip
+        status=verdict.status, summary=verdict.summary, code=verdict.code, evidence=verdict.evidence, vantage=report.cluster,
+    ).with_advice(remedy, kubectl(namespace_name, "get pods,endpointslices").for_context(report.context) if remedy else None)  # fmt: skip
 
 
 def _is_full_name_unresolved(report: PodReport, endpoint: Endpoint) -> bool:

@@ -15,9 +15,11 @@ from bevel_tui.reachability.dns_records import normalize_addresses
 from bevel_tui.reachability.protocols import certificates
 from bevel_tui.reachability.protocols.certificates import ServerCertificate
 from bevel_tui.reachability.routes.objects import RouteObjects, describe_host, host_of, read_host_pattern, secret_of
+from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.gateways.routes import Backend, Route, advise_listener, covers_host, describe_refusal
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text.enumerations import join_names
 
@@ -27,14 +29,10 @@ _REDEPLOY = (
 
 
 class RouteChecker:
-    """Checks the route objects of one cluster.
+    """Checks the route objects of one cluster."""
 
-    `kubectl` is the command prefix for remedies, such as ``kubectl --context x``.
-    """
-
-    def __init__(self, edge: RouteObjects, kubectl: str = "kubectl") -> None:
+    def __init__(self, edge: RouteObjects) -> None:
         self.edge = edge
-        self._kubectl = kubectl
 
     # ------------------------------------------------------------ the route
 
@@ -46,7 +44,7 @@ class RouteChecker:
         routes = [route for route in self.edge.routes if _is_route_for(endpoint, route)]
         kinds = [routes[0].kind] if routes else self._list_route_kinds(endpoint)
         planned = Backend.planned(endpoint.service)
-        run = f"{self._kubectl} -n {planned.namespace} get {','.join(kinds).lower()}"
+        run = kubectl(planned.namespace, f"get {','.join(kinds).lower()}")
         if routes:
             return self._evaluate_routes(endpoint, routes, planned, run)
         if any(self.edge.of(kind) is None for kind in kinds):
@@ -54,7 +52,9 @@ class RouteChecker:
         wanted = f"uses port {endpoint.port}" if endpoint.protocol == "tcp" else f"matches the host {endpoint.host}"
         return _make_failure("route-missing", f"no {join_names(kinds, 'or')} {wanted}", run)
 
-    def _evaluate_routes(self, endpoint: Endpoint, routes: Sequence[Route], planned: Backend, run: str) -> CheckOutcome:
+    def _evaluate_routes(
+        self, endpoint: Endpoint, routes: Sequence[Route], planned: Backend, run: ShellCommand
+    ) -> CheckOutcome:
         served = [route for route in routes if self.edge.gateway == "ambassador" or route.gateway == self.edge.name]
         usable = [route for route in served if _fits_protocol(endpoint, route)]
         fault = _find_route_fault(endpoint, usable) if usable else self._explain_unusable(routes, served)
@@ -88,7 +88,9 @@ class RouteChecker:
         )
         return _make_failure("route-passthrough", f"{route.words} {problem}")
 
-    def _check_backend(self, endpoint: Endpoint, planned: Backend, routes: Sequence[Route], run: str) -> CheckOutcome:
+    def _check_backend(
+        self, endpoint: Endpoint, planned: Backend, routes: Sequence[Route], run: ShellCommand
+    ) -> CheckOutcome:
         for route in routes:
             if route.backend is not None and self._is_planned_backend(route.backend, planned):
                 facts = {"backend": endpoint.service}  # the target of the route-backend check
@@ -115,7 +117,7 @@ class RouteChecker:
             return None
         service_name = f"{planned.namespace}/{planned.service}"
         service = self.edge.find_service(planned.namespace, planned.service)
-        run = f"{self._kubectl} -n {planned.namespace} describe service {planned.service}"
+        run = kubectl(planned.namespace, f"describe service {planned.service}")
         if service is None:
             return _make_failure("route-no-service", f"Service {service_name} does not exist", run)
         ports = {port.get("port"): port.get("name") for port in service.ports}
@@ -127,7 +129,9 @@ class RouteChecker:
         if not ready:
             summary = f"no pod behind Service {service_name} is ready"
             fact = f"not ready: {', '.join(waiting)}" if waiting else "none of the Service's pods has an address yet"
-            remedy = f"Find out why the Service's pods are not ready: {self._kubectl} -n {planned.namespace} get pods."
+            remedy = (
+                Remedy("Find out why the Service's pods are not ready: ") + kubectl(planned.namespace, "get pods") + "."
+            )
             return _make_failure("route-nobody-ready", summary, run, (fact,), remedy)
         pods = "1 ready pod" if len(ready) == 1 else f"{len(ready)} ready pods"
         return CheckOutcome("ok", f"Service {service_name} has {pods}", (f"ready: {', '.join(ready)}",))
@@ -163,16 +167,16 @@ class RouteChecker:
         secret_key = secret_of(host)
         if secret_key is None and read_host_pattern(host) == "*":
             summary = f"{endpoint.host} has no Host resource: the gateway presents its own certificate through the catch-all {describe_host(host)}"
-            return _make_failure("route-no-host", summary, f"{self._kubectl} get host -A")
+            return _make_failure("route-no-host", summary, kubectl(None, "get host -A"))
         if secret_key is None:
             summary = f"{describe_host(host)} has no certificate (tlsSecret)"
-            run = f"{self._kubectl} -n {host.namespace} get {host.kind.lower()} {host.name} -o yaml"
+            run = kubectl(host.namespace, f"get {host.kind.lower()} {host.name} -o yaml")
             return _make_failure("route-no-secret", summary, run)
         if secret_key not in self.edge.certificates:
             return None
         pem = self.edge.certificates[secret_key]
         secret = "/".join(secret_key)
-        run = f"{self._kubectl} -n {secret_key[0]} describe secret {secret_key[1]}"
+        run = kubectl(secret_key[0], f"describe secret {secret_key[1]}")
         if pem is None:
             summary = f"{describe_host(host)} refers to Secret {secret}, which contains no certificate (tls.crt)"
             return _make_failure("route-no-secret", summary, run)
@@ -192,7 +196,7 @@ class RouteChecker:
         summary = f"the certificate that the gateway serves for {endpoint.host} differs from the one in its Secret"
         facts = (f"served SHA-256: {fingerprint}", *certificate.evidence())
         remedy = "The gateway has not loaded the certificate. Check the gateway's log, or restart its pods."
-        return _make_failure("route-stale-certificate", summary, f"{self._kubectl} get host -A", facts, remedy)
+        return _make_failure("route-stale-certificate", summary, kubectl(None, "get host -A"), facts, remedy)
 
     def _read_stored_certificate(self, endpoint: Endpoint) -> ServerCertificate | None:
         host = self._find_host(endpoint)
@@ -227,7 +231,7 @@ class RouteChecker:
             remedy = "Clear the outdated status. If it comes back, correct the address that the gateway publishes."
             ingress = KubeObject(route.object)
             patch = """--subresource status --type merge -p '{"status":{"loadBalancer":{"ingress":null}}}'"""
-            run = f"{self._kubectl} -n {ingress.namespace} patch ingress {ingress.name} {patch}"
+            run = kubectl(ingress.namespace, f"patch ingress {ingress.name} {patch}")
             return CheckOutcome("warning", sentence, (), remedy, code="route-other-address", command=run)
         return CheckOutcome("ok", f"{published[0].words} has the gateway's address", ()) if published else None
 
@@ -255,7 +259,7 @@ def _find_route_fault(endpoint: Endpoint, routes: Sequence[Route]) -> CheckOutco
     return None
 
 
-def _evaluate_certificate(endpoint: Endpoint, pem: str, secret: str, run: str) -> CheckOutcome:
+def _evaluate_certificate(endpoint: Endpoint, pem: str, secret: str, run: ShellCommand) -> CheckOutcome:
     certificate = certificates.read_pem(pem)
     if certificate is None:
         return _make_failure("route-no-secret", f"tls.crt in Secret {secret} is not a certificate", run)
@@ -283,7 +287,11 @@ def _describe_routes(routes: Sequence[Route]) -> tuple[str, ...]:
 
 
 def _make_failure(
-    code: str, summary: str, command: str | None = None, evidence: tuple[str, ...] = (), remedy: str = _REDEPLOY
+    code: str,
+    summary: str,
+    command: ShellCommand | None = None,
+    evidence: tuple[str, ...] = (),
+    remedy: str | Remedy = _REDEPLOY,
 ) -> CheckOutcome:
     return CheckOutcome("failed", summary, evidence, remedy, code=code, command=command)
 
@@ -303,14 +311,13 @@ _RouteQuestion = Callable[[RouteChecker], CheckOutcome | None]
 class ObjectChecks:
     """Runs the checks on one cluster's route objects.
 
-    `addresses` are the gateway's addresses, and `kubectl` is the command prefix for remedies. Each attempt rereads the
+    `addresses` are the gateway's addresses. Each attempt rereads the
     objects, and each result is reported once.
     """
 
     read: ReadRoutes | None
     ask: SharedCheck
     addresses: tuple[str, ...]
-    kubectl: str
 
     async def cause(self, endpoint: Endpoint) -> CheckOutcome | None:
         """Check an endpoint's route objects, and return the outcome for the first one that differs from the plan, if
@@ -349,7 +356,7 @@ class ObjectChecks:
 
     async def _evaluate(self, question: _RouteQuestion) -> CheckOutcome:
         edge = await self.read() if self.read is not None else None
-        return (None if edge is None else question(RouteChecker(edge, self.kubectl))) or UNKNOWN
+        return (None if edge is None else question(RouteChecker(edge))) or UNKNOWN
 
 
 async def report_as_consequence(pending_check: Awaitable[CheckOutcome], cause: CheckOutcome | None) -> CheckOutcome:

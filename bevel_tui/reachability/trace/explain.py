@@ -52,9 +52,7 @@ def attach_trace(result: CheckResult, trace: PathTrace, context: str | None) -> 
     if trace.origin == "here":
         changes["evidence"] = tuple(dict.fromkeys((*result.evidence, *_describe_failed_attempts(trace))))
     if explanation.remedy:
-        command = explanation.remedy.command
-        changes["remedy"] = explanation.remedy.text
-        changes["command"] = command and command.bind(CommandAccess(context or "")).render()
+        result = result.with_advice(explanation.remedy.bind(CommandAccess(context or "")))
     return result.model_copy(update=changes)
 
 

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 
+from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.objects import KubeObject, Object
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.records.text.shell import quoted
 
 #: The prefix changed in version 0.22, and each version reads only its own (kubernetes-sigs/external-dns, PR 6424).
 OLD_PREFIX = "external-dns.alpha.kubernetes.io/"
@@ -32,18 +34,17 @@ def list_names(domain: str | None, hosts: Iterable[str]) -> tuple[str, ...]:
     return (f"*.{domain}", *(host for host in hosts if not host.endswith(f".{domain}")))
 
 
-def advise_credentials(context: str, namespace: str, secret: str, key: str, *, exists: bool = False) -> str:
+def advise_credentials(namespace: str, secret: str, key: str, *, exists: bool = False) -> ShellCommand:
     """Return a command that creates the Secret from a file named `key`, which keeps credentials off the command line.
 
     If `exists` is true, the command adds the missing key to the existing Secret instead.
     """
-    start = kubectl(context, namespace)
-    command = f"{start} create secret generic {quoted(secret)} --from-file={quoted(key or 'FILE')}"
+    create = f"create secret generic {quoted(secret)} --from-file={quoted(key or 'FILE')}"
     if not exists:
-        return command
+        return kubectl(namespace, create)
     # `kubectl apply`, even server-side, would remove the keys that the Secret's owner has applied.
-    patch = f"{start} patch secret {quoted(secret)} --type merge --patch-file /dev/stdin"
-    return f"{command} --dry-run=client -o json | {patch}"
+    patch = kubectl(namespace, f"patch secret {quoted(secret)} --type merge --patch-file /dev/stdin")
+    return replace(kubectl(namespace, f"{create} --dry-run=client -o json"), pipe=patch)
 
 
 def announced(service: Object | None, *annotations: str) -> tuple[str, ...]:

@@ -18,8 +18,6 @@ _WORD = re.compile(r"[A-Za-z0-9_./:=+%-][A-Za-z0-9_./:=+%@-]*")
 SHELL_WORD = re.compile(r"""(?:[^\s'"]|'[^']*'|"(?:\\.|[^"\\])*"|['"])+""")
 #: characters that some shells interpret inside double quotes
 _SPECIAL_IN_QUOTES = re.compile(r"[$`\"\\!%]")
-#: placeholder for a kubeconfig context that is not known yet; see `in_context`
-_CONTEXT_PLACEHOLDER = re.compile(r"(--(?:kube-)?context) CONTEXT\b")
 
 
 @cache
@@ -76,27 +74,3 @@ def _start_command(tool: str, flag: str, context: str | None, namespace: str | N
 def _expand_for_tool(path: str) -> str:
     """Expand ``~``, because the shell does not do so in quotes, and neither do kubectl and Helm."""
     return str(expand_home(path)) if path.startswith("~") else path
-
-
-def in_context(text: str, context: str) -> str:
-    """Replace the placeholder ``--context CONTEXT`` in the commands in `text` with the given context.
-
-    For a local cluster, also add --kubeconfig, because kubectl and Helm would not find its kubeconfig otherwise.
-    """
-    local_kubeconfig = find_local_kubeconfig(context)
-    option = f"--kubeconfig {quoted(local_kubeconfig)} " if local_kubeconfig else ""
-    return _CONTEXT_PLACEHOLDER.sub(lambda found: f"{option}{found[1]} {quoted(context)}", text)
-
-
-def use_kubeconfig(text: str, kubeconfig: str | None) -> str:
-    """Add --kubeconfig to the kubectl, helm and restore commands in `text` that specify a context.
-
-    If `kubeconfig` is None, return `text` unchanged.
-    """
-    if kubeconfig:
-        for tool, option in (("kubectl", "--context"), ("helm", "--kube-context")):
-            text = text.replace(
-                f"{tool} {option}", f"{tool} --kubeconfig {quoted(_expand_for_tool(kubeconfig))} {option}"
-            )
-        text = text.replace("KEY-FILE --context", f"KEY-FILE --kubeconfig {quoted(kubeconfig)} --context")
-    return text

@@ -27,10 +27,11 @@ from bevel_tui.clusters.local.engine import find_engine
 from bevel_tui.clusters.local.preset import use_local_clusters
 from bevel_tui.clusters.local_networks import LocalNetwork, locate_kubeconfig, read_local_network
 from bevel_tui.operations.deploy.dns.gateway_step import assign_local_address
+from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.text.shell import in_context, kubectl, quoted
+from bevel_tui.records.text.shell import kubectl, quoted
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
 
@@ -112,7 +113,11 @@ async def test_new_clusters_are_reached_through_loopback_only(machine: Machine) 
     assert locate_kubeconfig(NAME).stat().st_mode & 0o077 == 0
     assert [context.name for context in contexts.read().contexts] == [cluster.context for cluster in network.clusters]
     command = f"kubectl --kubeconfig {quoted(locate_kubeconfig(NAME))} --context local.{NAME}.east"
-    assert kubectl(f"local.{NAME}.east") == in_context("kubectl --context CONTEXT", f"local.{NAME}.east") == command
+    assert (
+        kubectl(f"local.{NAME}.east")
+        == ShellCommand("kubectl", ()).for_context(f"local.{NAME}.east").render()
+        == command
+    )
     assert kubectl("local.other.east") == "kubectl --context local.other.east"
     registry = containers[local.registry_container]
     assert "com.docker.network.driver.mtu=1400" in machine.read()["networks"][local.container_network]

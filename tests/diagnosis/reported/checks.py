@@ -9,6 +9,7 @@ from typing import cast, get_args
 from bevel_tui.reachability.protocols.streams import FailureKind
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.steps import Endpoint
 
 _REMEDIES = Remedies("east.example.test", ("192.0.2.4",), 300, "org/gateway", "east")
@@ -24,6 +25,7 @@ def failed_check(check: str, code: str, summary: str, target: str = "http://node
     remedy = _REMEDIES.create(_ENDPOINT.host) if code == "dns-no-record" else None
     if kind in get_args(FailureKind):
         remedy = _REMEDIES.probe(cast("FailureKind", kind), _ENDPOINT, is_host_rejected="HTTP 403" in summary)
+        remedy = remedy.bind(CommandAccess("east")).text
     statuses = re.findall(r"HTTP \d{3}", summary)  # a probe quotes the status line of a response
     return CheckResult(
         id=check, category="dns" if check.startswith("dns") else "ledger", cluster="east", target=target, status="failed",

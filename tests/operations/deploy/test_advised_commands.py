@@ -94,7 +94,7 @@ async def test_added_key_keeps_the_keys_of_the_secret(client, paste, tmp_path, v
     (tmp_path / "secret.json").write_text(json.dumps(secret))
     (tmp_path / "token").write_text("ours")
     await paste(f"kubectl --context east {verb} -f secret.json")
-    await paste(advise_credentials("east", "default", "login", "token", exists=True))
+    await paste(advise_credentials("default", "login", "token", exists=True).for_context("east").render())
     after = await client.get(ObjectRef("v1", "Secret", "login", "default"))
     assert after["data"] == theirs | {"token": base64.b64encode(b"ours").decode()}
     assert after["metadata"]["labels"] == {"team": "dns"}

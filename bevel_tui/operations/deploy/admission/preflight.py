@@ -28,7 +28,6 @@ from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeObject, KubeService, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.records.text.shell import in_context
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,11 +118,10 @@ def check_planned_storage(proposal: Proposal, cluster: str, releases: Sequence[P
         return []
     step, planned = new_claims[0]
     class_name = KubeObject(planned.template).spec.value("storageClassName")
-    problem = check_storage(_read_objects(running, cluster), class_name, len(new_claims))
-    if problem is None:
-        return []
-    remedy = in_context(problem.remedy, running.clusters[cluster].context)
-    return [replace(problem, remedy=remedy).at_step(cluster, step.id)]
+    problem = check_storage(
+        _read_objects(running, cluster), class_name, len(new_claims), running.clusters[cluster].context
+    )
+    return [problem.at_step(cluster, step.id)] if problem else []
 
 
 def check_planned_load_balancers(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:

@@ -178,7 +178,6 @@ async def check_external_dns(
         metadata=metadata,
         is_private=is_private_zone,
         answered=lookup.outcome not in {"no-authority", "timeout"},
-        context=access.context,
         zone=lookup.zone.name if "." in (lookup.zone.name or "") else None,  # ignore top-level domains
     )
     controller = external_dns.choose_controller(controllers, domain, name, metadata, is_private=is_private_zone)
@@ -204,9 +203,7 @@ async def check_external_dns(
         summary=verdict.words,
         code=verdict.code,
         evidence=verdict.evidence,
-        remedy=verdict.remedy,
-        command=verdict.command,
-    )
+    ).with_advice(verdict.bind_advice(access.context))
 
 
 def _is_private_zone(lookup: Lookup, gateway_addresses: tuple[str, ...]) -> bool:

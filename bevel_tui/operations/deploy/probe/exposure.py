@@ -14,6 +14,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.check_kind import EXPOSURE_OBJECTS
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Organization
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, MutableObject
@@ -130,6 +131,6 @@ def add_remedy(network: Network, result: CheckResult, *, fails: bool) -> CheckRe
     if result.remedy is None and result.facts.get("organization") in adopted_names:
         update["remedy"] = _ADOPTED
     elif result.remedy is None:
-        update["remedy"] = "Secure the network's passwords and administration APIs. Its nodes restart one at a time."
-        update["command"] = "bevel-tui close --preset FILE"
+        remedy = "Secure the network's passwords and administration APIs. Its nodes restart one at a time."
+        result = result.with_advice(remedy, bevel_tui_command(ANY_PRESET, "close"))
     return result.model_copy(update=update)

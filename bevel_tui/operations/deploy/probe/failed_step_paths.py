@@ -20,7 +20,6 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
 from bevel_tui.reachability.probe_pod import cluster_paths
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.commands import parse_command
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.findings import Finding
@@ -141,7 +140,6 @@ def _choose_failure(from_pod: CheckResult | None, from_here: Sequence[CheckResul
 
 def _make_finding(step: ReleaseStep, failure: CheckResult) -> Finding:
     trace = failure.trace
-    command = parse_command(failure.command)
     summary = (
         failure.summary if failure.vantage != "here" else f"the check of {failure.target} failed: {failure.summary}"
     )
@@ -152,9 +150,7 @@ def _make_finding(step: ReleaseStep, failure: CheckResult) -> Finding:
         name=f"{step.cluster} -> {failure.cluster}",
         cause=trace.cause if trace and trace.cause else f"{summary[0].upper()}{summary[1:].rstrip('.')}.",
         evidence=failure.evidence,
-        remedy=failure.remedy or "Run `bevel-tui check` for details.",
-        command=failure.command,
-        effect=command.effect if command else None,
+        remedy="Run `bevel-tui check` for details.",
         terminal=True,
         trace=trace,
-    )
+    ).with_advice(failure.advice)

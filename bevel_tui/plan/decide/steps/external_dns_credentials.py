@@ -14,10 +14,10 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.reachability.dns.external_dns import find_controllers
+from bevel_tui.records.commands import CommandAccess, kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.external_dns_annotations import advise_credentials
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.records.text.shell import kubectl, use_kubeconfig
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,12 +52,14 @@ def _check_secret(running: ObservedState, step: ReleaseStep, name: str, key: str
     secret = running.view(step.cluster, ObjectRef("v1", "Secret", name, namespace))
     if secret.data.get(key):
         return []
-    command = advise_credentials(access.context, namespace, name, key, exists=bool(secret))
+    command = advise_credentials(namespace, name, key, exists=bool(secret))
     if running.namespace(step.cluster, namespace).manifest is None:
-        command = f"{kubectl(access.context)} create namespace {namespace} && {command}"
+        command = kubectl(None, f"create namespace {namespace}").and_then(command)
     problem = f"has no key {key}" if secret else "does not exist"
     cause = f"Secret {namespace}/{name} {problem} in cluster {step.cluster}"
-    return [MissingCredentials(step.id, cause, key, use_kubeconfig(command, access.kubeconfig or ""))]
+    return [
+        MissingCredentials(step.id, cause, key, command.bind(CommandAccess(access.context, access.kubeconfig)).render())
+    ]
 
 
 def advise(missing: list[MissingCredentials]) -> str:

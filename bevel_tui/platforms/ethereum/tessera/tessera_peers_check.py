@@ -16,8 +16,8 @@ from bevel_tui.platforms.common.checks import health_address, with_health
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_TOOL, HostProbe
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, kubectl
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.records.text.shell import kubectl
 
 MANAGERS = "ledger-managers"
 
@@ -143,6 +143,7 @@ def _report_unknown_managers(
     names = [f"{missing_manager.endpoint.url} ({missing_manager.endpoint.organization})" for missing_manager in missing]
     more = f" and {len(names) - 3} more" if len(names) > 3 else ""
     unnamed = _find_uncertified_hosts((manager, *missing), certificate_names)
+    renewal = bevel_tui_command(ANY_PRESET, "renew") if unnamed else None
     return CheckResult(
         id=MANAGERS,
         cluster=manager.endpoint.cluster,
@@ -150,14 +151,12 @@ def _report_unknown_managers(
         status="failed",
         summary=f"the transaction manager is not connected to {', '.join(names[:3])}{more}",
         code="ledger-unknown-manager",
-        remedy=_MISSING_NAMES_REMEDY if unnamed else _UNREACHABLE_REMEDY,
         evidence=(
             *(f"missing: {name}" for name in names),
             *(f"the certificate for {host} does not contain that hostname" for host in unnamed),
         ),
         vantage=manager.endpoint.cluster,
-        command="bevel-tui renew --preset FILE" if unnamed else None,
-    )
+    ).with_advice(_MISSING_NAMES_REMEDY if unnamed else _UNREACHABLE_REMEDY, renewal)
 
 
 def _report_unresponsive_manager(report: PodReport, endpoint: Endpoint) -> CheckResult:
@@ -169,14 +168,16 @@ def _report_unresponsive_manager(report: PodReport, endpoint: Endpoint) -> Check
         reason = report.skipped if report.probe_log is None else "the probe image does not include curl"
         return make_result(status="skipped", summary=f"not checked: {reason}")
     name, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")
+    command = kubectl(namespace, f"get pods,endpointslices -l app.kubernetes.io/part-of={name}")
     return make_result(
         status="warning" if report.policies else "failed",
         summary="the transaction manager is not responding, so its node cannot send or read private transactions",
         code="ledger-silent-manager",
-        remedy="Check whether its pod is running, and read the logs of both containers. Its keys and transactions are on volumes, so "
-        "it is safe to delete the pod.",
         evidence=(f"queried: http://{host}:{port}/keys", *(f"NetworkPolicy: {name}" for name in report.policies)),
-        command=f"{kubectl(report.context, namespace)} get pods,endpointslices -l app.kubernetes.io/part-of={name}",
+    ).with_advice(
+        "Check whether its pod is running, and read the logs of both containers. Its keys and transactions are on volumes, so "
+        "it is safe to delete the pod.",
+        command.for_context(report.context),
     )
 
 

@@ -22,6 +22,7 @@ from bevel_tui.platforms.fabric.images import choose_ca_image
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.reachability.check_kind import EXPOSURE_CERTIFICATES
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.restricted_job import JobVolume, project_secret, read_reports
@@ -98,7 +99,7 @@ def evaluate(network: Network, organization: Organization, answer: PodOutput) ->
     issued = _parse_certificates(reports["issued"])
     if reports["count"] != [str(len(issued))]:
         return result.model_copy(update=_describe_incomplete_list(answer, reports["refused"]))
-    return result.model_copy(update=_describe_unknown_entries(network, organization, issued, reports))
+    return _add_unknown_entries(result, network, organization, issued, reports)
 
 
 def _describe_incomplete_list(answer: PodOutput, refusals: Sequence[str]) -> dict[str, object]:
@@ -110,9 +111,13 @@ def _describe_incomplete_list(answer: PodOutput, refusals: Sequence[str]) -> dic
     return {"status": "warning", "code": UNLISTED, "summary": summary, "remedy": remedy}
 
 
-def _describe_unknown_entries(
-    network: Network, organization: Organization, issued: Sequence[x509.Certificate], reports: dict[str, list[str]]
-) -> dict[str, object]:
+def _add_unknown_entries(
+    result: CheckResult,
+    network: Network,
+    organization: Organization,
+    issued: Sequence[x509.Certificate],
+    reports: dict[str, list[str]],
+) -> CheckResult:
     ca_admin = ca_admin_name(organization)
     own_keys = [certificate.public_key() for certificate in _parse_certificates(reports["held"])]
     without_key = [certificate for certificate in issued if certificate.public_key() not in own_keys]
@@ -128,13 +133,14 @@ def _describe_unknown_entries(
     )
     update: dict[str, object] = {"evidence": evidence}
     if without_key or identities:
-        update["command"] = _build_revocation(network, organization, [*unknown, *issued_to_jobs], identities)
+        command = _build_revocation(network, organization, [*unknown, *issued_to_jobs], identities)
+        result = result.with_advice(_REMEDY if unknown or identities else None, command)
     if unknown or identities:
         summary = (
             f"it has certificates ({len(unknown)}) or identities ({len(identities)}) that bevel-tui did not request"
         )
-        update |= {"status": "warning", "code": UNKNOWN, "summary": summary, "remedy": _REMEDY}
-    return update
+        update |= {"status": "warning", "code": UNKNOWN, "summary": summary}
+    return result.model_copy(update=update)
 
 
 def _parse_certificates(texts: Sequence[str]) -> list[x509.Certificate]:
@@ -169,8 +175,9 @@ def _describe_certificate(certificate: x509.Certificate) -> str:
 
 def _build_revocation(
     network: Network, organization: Organization, certificates: Sequence[x509.Certificate], identities: Sequence[str]
-) -> str:
-    """Build the command line that revokes the certificates and identities at the CA and in all channels."""
+) -> ShellCommand:
+    """Build the command that revokes the certificates and identities at the CA and in all channels."""
     consents = [f"{IDENTITY}{organization.name}/{name}" for name in identities if name.isprintable()]
     consents += [f"{CERTIFICATE}{organization.name}/{certificate.serial_number:x}" for certificate in certificates]
-    return " ".join([f"bevel-tui deploy {network.name}", *(f"--allow-destructive {quoted(name)}" for name in consents)])
+    options = " ".join(f"--allow-destructive {quoted(name)}" for name in consents)
+    return bevel_tui_command(network.name, f"deploy {options}")

@@ -28,10 +28,11 @@ from bevel_tui.platforms.fabric.steps.release_builder import msp_id
 from bevel_tui.protobuf import read_number
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.restricted_job import JobVolume, read_reports
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl, read_script
+from bevel_tui.records.text.shell import read_script
 
 ROLE = "fabric-transaction"
 #: how many seconds to wait for the transaction to reach every endorsing peer
@@ -166,10 +167,12 @@ def evaluate(lines: Sequence[str], network: Network, call: CheckCall) -> CheckRe
         endorser, _, reason = details_by_kind["silent"][0].partition(" ")
         name, _, address = endorser.partition("=")
         member = next(member for member in members if member.name == name)
+        get_pods = kubectl(Chaincodes(network).namespace(member), "get pods")
         return refusal(
             summary=f"chaincode {chaincode} is not responding at {address}: {reason}",
-            remedy="Check whether the chaincode is running, and whether the peer can reach it.",
-            command=f"{kubectl(network.cluster(member.cluster).context, Chaincodes(network).namespace(member))} get pods",
+        ).with_advice(
+            "Check whether the chaincode is running, and whether the peer can reach it.",
+            get_pods.for_context(network.cluster(member.cluster).context),
         )
     if "sent" not in details_by_kind:
         last = lines[-1] if lines else "the pod produced no output"
