@@ -101,11 +101,8 @@ class Remedies:
     def address(self) -> Remedy:
         """Return the remedy for a gateway that has no address."""
         if self.uses_node_ports:
-            return (
-                Remedy("Check that the gateway's Service has the type NodePort: ")
-                + kubectl(None, f"get {self._service}")
-                + "."
-            )
+            advice = "Check that the gateway's Service has the type NodePort: "
+            return Remedy((advice, kubectl(None, f"get {self._service}"), "."))
         return Remedy(
             "Check the Service's events: {run}. If the cluster has no load "
             "balancer, set one up (MetalLB, `minikube tunnel` or a cloud provider's controller), or use node ports "
@@ -120,11 +117,8 @@ class Remedies:
 
     def port(self, port: int) -> Remedy:
         """Return the remedy for a port that is missing from the gateway's Service."""
-        return (
-            Remedy(f"Deploy again to add port {port} to the gateway, or check the Service's ports: ")
-            + kubectl(None, f"get {self._service}")
-            + "."
-        )
+        advice = f"Deploy again to add port {port} to the gateway, or check the Service's ports: "
+        return Remedy((advice, kubectl(None, f"get {self._service}"), "."))
 
     def create(self, host: str) -> str:
         """Return the remedy for a missing DNS record."""

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Literal, Protocol
 
-from pydantic import BaseModel, ConfigDict, PrivateAttr
+from pydantic import BaseModel, ConfigDict
 
-from bevel_tui.records.command_parsing import parse_command
+from bevel_tui.records.advised_record import AdvisedRecord
 from bevel_tui.records.commands import ShellCommand
 
 ActionKind = Literal["restart-pod", "rerun-job", "retry-release", "rollback", "put-back", "rerun-checks"]
@@ -25,7 +25,7 @@ class Subject(Protocol):
     def name(self) -> str: ...
 
 
-class Action(BaseModel):
+class Action(AdvisedRecord):
     """A repair action. It runs only after the user confirms it.
 
     `title` is the confirmation prompt, `effect` describes the result, and `command` is the equivalent shell command.
@@ -33,8 +33,6 @@ class Action(BaseModel):
     that Helm applies. `uid` identifies the observed object (for a release, its latest record), so that the action does
     not change an object that was recreated under the same name.
     """
-
-    model_config = ConfigDict(frozen=True, extra="forbid")
 
     kind: ActionKind
     title: str
@@ -58,26 +56,15 @@ class Action(BaseModel):
     #: its network
     node: str = ""
     clusters: tuple[tuple[str, str, str | None], ...] = ()
-    _shell_command: ShellCommand | None = PrivateAttr(default=None)
 
     @property
     def shell_command(self) -> ShellCommand | None:
         """The value that `command` was rendered from."""
-        value = self._shell_command
-        return value if value and value.render() == self.command else parse_command(self.command)
-
-    def __eq__(self, other: object) -> bool:
-        """Compare only the public fields, so that an action that was saved and loaded equals the original."""
-        return isinstance(other, Action) and self.__dict__ == other.__dict__
-
-    def __hash__(self) -> int:
-        return hash((self.kind, self.command))
+        return self.advice.command
 
     def with_command(self, command: ShellCommand | None) -> Action:
         """Return a copy with another equivalent command."""
-        copy = self.model_copy(update={"command": command.render() if command else ""})
-        copy._shell_command = command
-        return copy
+        return self.with_advice(None, command) if command else self
 
 
 class ActionDone(BaseModel):

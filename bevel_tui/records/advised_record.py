@@ -1,4 +1,4 @@
-"""The base of the public records that have a `remedy` and a `command`.
+"""The base of the public records that have a `command`, and usually a `remedy`.
 
 These fields are strings. A record that this process created also keeps the values that they were rendered from.
 """
@@ -15,6 +15,8 @@ from bevel_tui.records.remedy import Remedy, make_remedy
 
 
 class AdvisedRecord(BaseModel):
+    """A finding, a check result or a repair action."""
+
     model_config = ConfigDict(frozen=True, extra="forbid")
 
     _advice: Remedy = PrivateAttr(default=Remedy())
@@ -22,21 +24,22 @@ class AdvisedRecord(BaseModel):
     @property
     def advice(self) -> Remedy:
         """The remedy and command as a value. If the record was stored, this parses its text."""
-        text, command = self.__dict__["remedy"] or "", self.__dict__["command"]
+        text = self.__dict__.get("remedy") or ""
+        command = self.__dict__["command"]
         if self._advice.render() == (text, command):
             return self._advice
         return parse_remedy(text, command)
 
     def with_advice(self, advice: str | Remedy | None, command: ShellCommand | None = None) -> Self:
-        """Return a copy whose `remedy`, `command` and, if it has one, `effect` are rendered from these values."""
+        """Return a copy whose fields are rendered from these values. Without `advice`, it keeps its `remedy`."""
         remedy = make_remedy("" if advice is None else advice, command)
-        text, command_line = remedy.render()
-        fields = {"remedy": text or self.__dict__["remedy"], "command": command_line}
-        if "effect" in self.__dict__:
-            fields["effect"] = remedy.command and remedy.command.effect
-        copy = self.model_copy(update=fields)
+        copy = self.model_copy(update=self._render_fields(remedy))
         copy._advice = remedy
         return copy
+
+    def _render_fields(self, remedy: Remedy) -> dict[str, object]:
+        text, command = remedy.render()
+        return {"remedy": text, "command": command} if text else {"command": command}
 
     def __eq__(self, other: object) -> bool:
         """Compare only the public fields, so that a record that was saved and loaded equals the original."""

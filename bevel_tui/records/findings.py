@@ -153,6 +153,9 @@ class Finding(AdvisedRecord):
         """The structured data behind the finding's text. Empty if the finding was read from a file."""
         return self._facts
 
+    def _render_fields(self, remedy: Remedy) -> dict[str, object]:
+        return super()._render_fields(remedy) | {"effect": remedy.command and remedy.command.effect}
+
     def with_facts(self, facts: Facts) -> Finding:
         """Return a copy with these facts."""
         copy = self.model_copy()

@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from rich.cells import cell_len, set_cell_size
 
 from bevel_tui.records.text.shell import SHELL_WORD
-from bevel_tui.views.shell_commands import split_around_commands
 from bevel_tui.views.state_labels import Line, Span, clean, draw_sign, glyph, strip_styles, style
 
 _OPTION = re.compile(r"--?[\w-]+")
@@ -18,6 +17,33 @@ _OPTION = re.compile(r"--?[\w-]+")
 _NAME_PARTS = (r"[^./,]*[./,]+|[^./,]+", r"[^-_:=]*[-_:=]+|[^-_:=]+", r".")
 #: the minimum width at which a badge leaves enough room for a typical sentence
 _BADGE_FROM = 98
+#: tell a command from a sentence whose subject is bevel-tui
+_SUBCOMMANDS = (
+    "adopt|apply|backup|bundle|certificates|check|cleanup|close|completion|connect|contract|dashboard|demo|"
+    "deploy|destroy|diagnose|dns|doctor|export|handoff|help|images|import|ledger|logs|mcp|paths|plan|presets|"
+    "renew|report|restore|sandbox|schema|setup|status|up|version"
+)
+_TOOL_VERBS = (
+    "annotate|apply|auth|config|create|delete|describe|drain|edit|exec|get|history|install|label|list|logs|patch|"
+    "port-forward|pull|repo|rollback|rollout|scale|set|status|taint|top|uncordon|uninstall|upgrade"
+)
+_PROGRAMS = "age-keygen|aws|az|cd|chmod|curl|dig|docker|doctl|flux|gcloud|helm|kubectl|nsupdate|openssl|pip|podman|sudo|uv|vault"
+#: When in doubt, more text counts as a command, because a long line is harmless while half a command may not be.
+_COMMAND_START = re.compile(
+    rf"""[('"]?(?:\w+=\S+\ )*(?:
+        bevel-tui\ (?:-|(?:{_SUBCOMMANDS})\b)
+        | (?:kubectl|helm)\ (?:{_TOOL_VERBS})\b
+        | (?:{_PROGRAMS})\ -
+        | (?:^|(?<=[:;\ ]\ )|(?<=[Rr]un\ )|(?<=\())(?:{_PROGRAMS}|\.)\ \S
+        | (?<=[Rr]un:\ )[^`]
+        | (?<=:\ )[a-z][\w-]*\ (?:[^\s,]*[^\s,.:;]\ ){{0,2}}(?:&&|-[a-z])
+        | kind\ (?:create|delete|get|load)\b
+        | export\ \w+=
+    )""",
+    re.VERBOSE,
+)
+#: a word of prose, code in backticks, or the rest of the line after a shell prompt
+_PROSE_WORD = re.compile(r"( *)(\$ .*|(?:`[^`]*`|[^ ])+)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,7 +124,7 @@ def wrap_for_terminal(width: int, *spans: Span | str, hang: int | None = None) -
     if hang is None:
         hang = len(text) - len(text.lstrip()) + 2
     hang = min(hang, width // 2)
-    return _restore_styles(text, _fill_lines(split_around_commands(text), width, hang), line, hang)
+    return _restore_styles(text, _fill_lines(_split_around_commands(text), width, hang), line, hang)
 
 
 def wrap_text(text: str, width: int, hang: int | None = None) -> list[str]:
@@ -126,6 +152,27 @@ def _fill_lines(words: Iterable[tuple[str, str]], width: int, hang: int) -> list
         else:
             lines.append(" " * hang + word)
     return lines
+
+
+def _split_around_commands(text: str) -> Iterator[tuple[str, str]]:
+    """Yield each word or whole command of a line, as a pair of the spaces before it and its text."""
+    position = 0
+    while word := _PROSE_WORD.match(text, position):
+        start = word.start(2)
+        position = _find_command_end(text, start) if _COMMAND_START.match(text, start) else word.end()
+        yield word[1], text[start:position]
+
+
+def _find_command_end(text: str, start: int) -> int:
+    """Return the position after the punctuation that ends the command's clause, or the end of the text."""
+    for word in SHELL_WORD.finditer(text, start):
+        command = text[start : word.end()]
+        ends_clause = word[0].endswith((".", ",")) and word[0].strip("./")
+        closes_bracket = command.startswith("(") and command.count("(") == command.count(")")
+        is_chained = _COMMAND_START.match(text, word.end() + 1)
+        if ends_clause or closes_bracket or (command.endswith(";") and not is_chained):
+            return word.end()
+    return len(text)
 
 
 def _split_words(text: str, room: int) -> Iterator[tuple[str, str]]:
