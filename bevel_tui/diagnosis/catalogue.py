@@ -61,6 +61,7 @@ CodeRole = Literal[
     "awaits-address",  # expected of a gateway that has no address yet
     "awaits-certificate",  # cert-manager's objects may explain it
     "awaits-approval",  # a pending CertificateSigningRequest may explain it
+    "per-namespace",  # a rejection that says nothing about other namespaces
     "needs-records",  # the user resolves it by setting DNS records
     "needs-renewal",  # a certificate renewal resolves it
     "names-no-node",  # is not shown as the problem of one node, even if only one is marked

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.messages.admission_refusals import (
     AdmissionRefusal,
     advise_limit_range,
@@ -182,7 +183,7 @@ class DryRun:
 
         `has_own_level` means that the namespace used for the dry run has its own Pod Security label.
         """
-        own_codes = ("QUOTA", "LIMIT", "POD-SECURITY") if has_own_level else ("QUOTA", "LIMIT")
+        own_codes = list_codes("per-namespace") | ({"POD-SECURITY"} if has_own_level else set())
         general = [denial for denial in self.denials if denial.code not in own_codes and not denial.is_about_namespace]
         obstacles = []
         for denials in _group_by_policy(general):
