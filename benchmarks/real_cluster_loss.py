@@ -5,10 +5,10 @@
         --cut stopped './nodes.sh stop {cluster}' './nodes.sh start {cluster}' \\
         --call 'assets CreateAsset {key} blue 5 Tom 100'
 
-Each organization needs a peer or member. Its client writes, waits for the commit and pauses for a second. A cut passes if the
-other clusters' clients never go 60 s without a commit, `status` says Degraded within 15 s and names the cluster, `backup` saves
-the other organizations, and the network heals by itself afterwards. In the end, all nodes must agree on every block, and hold
-every confirmed transaction.
+Each organization needs a peer or member. A Fabric client writes every second, and a Besu client a second after its last
+write ended. A cut passes if the other clusters' clients never go 60 s without a commit, `status` says Degraded within 15 s
+and names the cluster, `backup` saves the other organizations, and the network heals by itself afterwards. In the end, all
+nodes must agree on every block, and hold every confirmed transaction.
 
 With `--replace`, each cluster is then destroyed, and brought back from a backup of its keys. Use a network that you can lose.
 The requirements and the warning about `--folder` in real_disasters.py apply here too.
@@ -87,9 +87,9 @@ def check_clients(drill: Drill, cluster: str, start: float, end: float) -> Itera
         commits = [one.time for one in writes if one.transaction]
         gap = max(later - earlier for earlier, later in pairwise([previous, *commits, end]))
         client = f"{path.parent.name}/{path.stem}"
-        print(
-            f"  {client:30} {len(commits):4} confirmed {len(writes) - len(commits):3} failed, longest gap {gap:.1f} s"
-        )
+        slowest = max((one.seconds for one in writes if one.transaction), default=0.0)
+        counts = f"{len(commits):4} confirmed, {len(writes) - len(commits):3} failed"
+        print(f"  {client:26} {counts}, longest gap {gap:.1f} s, slowest commit {slowest:.1f} s")
         if gap >= LONGEST_GAP:
             yield f"{client} committed nothing for {gap:.0f} s."
 

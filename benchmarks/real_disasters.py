@@ -48,9 +48,10 @@ PATIENCE = 300.0
 
 
 class WriteOutcome(NamedTuple):
-    """When a client's write ended, and its confirmed transaction or its error."""
+    """When a client's write ended, how long it took, and its confirmed transaction or its error."""
 
     time: float
+    seconds: float
     transaction: str = ""
     error: str = ""
 

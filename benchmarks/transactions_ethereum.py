@@ -37,11 +37,12 @@ def write(w3: Web3, poll_seconds: float) -> str:
 def write_steadily() -> None:
     """Use a new account for each transaction, so that one that an outage drops leaves no gap in the nonces."""
     while True:
+        sent = time.monotonic()
         try:
             outcome = {"transaction": write(connect_new_account(), 1.0)}
         except (Web3Exception, OSError) as error:
             outcome = {"error": str(error)}
-        print(json.dumps({"time": time.time(), **outcome}), flush=True)
+        print(json.dumps({"time": time.time(), "seconds": time.monotonic() - sent, **outcome}), flush=True)
         time.sleep(1)
 
 

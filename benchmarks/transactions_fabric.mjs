@@ -1,5 +1,5 @@
 // The Fabric clients of transactions.py, which runs this text in a folder of `bevel-tui connect`.
-// With `steady`, one client writes until it is stopped, and prints each confirmed ID or error as JSON, with its time.
+// With `steady`, one client writes every second, and prints each confirmed ID or error as JSON, with its time.
 import { createPrivateKey, randomUUID, sign } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
@@ -48,9 +48,15 @@ async function write() {
   return status.transactionId;
 }
 
-while (job.steady) {
+async function logWrite() {
+  const sent = now();
   const outcome = await write().then((transaction) => ({ transaction }), (error) => ({ error: error.message }));
-  console.log(JSON.stringify({ time: Date.now() / 1000, ...outcome }));
+  console.log(JSON.stringify({ time: Date.now() / 1000, seconds: now() - sent, ...outcome }));
+}
+
+// A write that reached a dying Raft leader only fails at its deadline, so the next one does not wait for it.
+while (job.steady) {
+  logWrite();
   await setTimeout(1000);
 }
 
