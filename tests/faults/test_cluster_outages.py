@@ -1,0 +1,175 @@
+"""The wizard's proposal loses one cluster after another, and one of them for good."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.api.backup_files import RestoreOptions, restore_files
+from bevel_tui.clusters.state.find_networks import find_networks
+from bevel_tui.network.context_option import use_contexts
+from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.records.errors import Code
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.sandbox.faults.outage import cut_off_cluster, silence_api_server
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from bevel_tui.sandbox.workloads.watch_cache import build_object
+from bevel_tui.views.network_state import evaluate_networks
+from tests.faults.scene import Scene, ended
+from tests.virtual import play
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
+
+#: `status` has 15 seconds, which include starting the program
+STATUS_SECONDS = 12
+CUT_OFF = "Ledger accepts transactions, but cluster {} is not responding, and the other nodes have lost contact with it"
+API_SILENT = (
+    "Ledger accepts transactions, but cluster {}'s API server is not responding, so its nodes cannot be checked"
+)
+
+
+class OutageDrill:
+    """Takes one cluster of a deployed network away in different ways, and checks what an operator sees."""
+
+    def __init__(self, scene, sandbox, index):
+        self.scene = scene
+        self.sandbox = sandbox
+        self.cluster = scene.network.clusters[index]
+        self.organization = scene.network.organizations[index].name
+
+    def describe(self, snapshot):
+        diagnosis = api.diagnose(snapshot)
+        state = evaluate_networks(snapshot, diagnosis)[self.scene.network.name]
+        causes = [one for one in diagnosis.roots if one.severity == "error" or one.code == "LEDGER-MESH"]
+        suggests_restore = any(one.code == "API-DOWN" and "bevel-tui restore" in one.remedy for one in causes)
+        assert suggests_restore or state.text != CUT_OFF.format(self.cluster.name)
+        assert not suggests_restore or state.text != API_SILENT.format(self.cluster.name)
+        return state.word, state.text, {(one.code, one.cluster) for one in causes}
+
+    async def read_status(self):
+        began = time.monotonic()
+        search = await find_networks(self.scene.network.name, (), self.scene.kubeconfig, is_quick=True)
+        snapshot = await api.snapshot([search.networks[0].parse()], kubeconfig=self.scene.kubeconfig, probe=True)
+        assert time.monotonic() - began < STATUS_SECONDS
+        return self.describe(snapshot)
+
+    def expect(self, sentence):
+        return "Degraded", sentence.format(self.cluster.name), {("API-DOWN", self.cluster.name)}
+
+    async def expect_recovery(self):
+        await asyncio.sleep(10)
+        assert await self.read_status() == ("Healthy", "Ledger accepts transactions", set())
+
+    async def cut_off(self):
+        heal = await cut_off_cluster(self.sandbox.runtime.world, self.sandbox.clusters, self.cluster.context)
+        await asyncio.sleep(10)
+        return heal
+
+    async def drop_traffic(self):
+        heal = await self.cut_off()
+        assert await self.read_status() == self.expect(CUT_OFF)
+        network = self.scene.network
+        failures = {}
+        backups = await api.take_backup(network, kubeconfig=self.scene.kubeconfig, on_failure=failures.__setitem__)
+        assert {name: error.code for name, error in failures.items()} == {self.organization: Code.CLUSTER_UNREACHABLE}
+        assert len(backups) == len(network.organizations) - 1
+        await heal()
+        await self.expect_recovery()
+
+    async def silence_api(self):
+        heal = silence_api_server(self.sandbox.clusters[self.cluster.context])
+        assert await self.read_status() == self.expect(API_SILENT)
+        await heal()
+
+    async def respond_late(self):
+        heal = silence_api_server(self.sandbox.clusters[self.cluster.context])
+        reading = asyncio.create_task(self.read_status())
+        await asyncio.sleep(5)
+        await heal()
+        assert (await reading)[0] == "Healthy"
+
+    async def scale_nodes(self, replicas):
+        client = self.sandbox.runtime.world.sites[self.cluster.context].client
+        for node in map(KubeObject, await client.list("apps/v1", "StatefulSet")):
+            await client.patch(node.ref, {"spec": {"replicas": replicas}})
+
+    async def stop_nodes(self):
+        await self.scale_nodes(0)
+        await asyncio.sleep(10)
+        reason = f"not from {self.organization}: all nodes in cluster {self.cluster.name} are down"
+        assert (await self.read_status())[:2] == ("Degraded", f"Ledger accepts transactions, but {reason}")
+        await self.scale_nodes(1)
+        await self.expect_recovery()
+
+    async def watch_rehearsal(self):
+        """Follow the manual's rehearsal with an open dashboard."""
+        async with api.watch([self.scene.network], kubeconfig=self.scene.kubeconfig, probe=30) as watching:
+
+            async def wait_for(expected, seconds):
+                deadline = time.monotonic() + seconds
+                while (shown := self.describe(watching.now())) != expected:
+                    assert time.monotonic() < deadline, shown
+                    await asyncio.sleep(3)
+
+            healthy = ("Healthy", "Ledger accepts transactions", set())
+            await wait_for(healthy, 30)
+            client = self.sandbox.runtime.world.sites[self.cluster.context].client
+            await client.create(build_object("ConfigMap", "kube-system", "outage", data={"seconds": "50"}))
+            await wait_for(self.expect(CUT_OFF), 45)
+            await wait_for(healthy, 120)
+
+    async def replace_cluster(self):
+        scene = self.scene
+        backups = await api.take_backup(scene.network, kubeconfig=scene.kubeconfig)
+        (backup,) = (one for one in backups if one.cluster == self.cluster.name)
+        await self.cut_off()
+        await self.scale_nodes(0)
+        warnings = []
+        options = RestoreOptions(context="spare", folder=Path(), identities=(), kubeconfig=scene.kubeconfig)
+        await restore_files(backup, options, tell=lambda text: None, warn=warnings.append)
+        has_volume_warning = any("stored only on these volumes" in warning for warning in warnings)
+        assert has_volume_warning == (scene.network.platform.type == "fabric"), warnings
+        moved = use_contexts(scene.network, [f"{self.cluster.name}=spare"])
+        code, reasons = ended(await scene.deploy(network=moved))
+        assert code == 0, reasons
+        snapshot = await api.snapshot([moved], kubeconfig=scene.kubeconfig, probe=True)
+        assert self.describe(snapshot) == ("Healthy", "Ledger accepts transactions", set())
+
+
+async def run_drills(platform, count, folder, drills):
+    """Deploy the proposal for `count` clusters, and run each (method of `OutageDrill`, cluster index) in turn."""
+    contexts = [f"site-{letter}" for letter in "abcdefgh"[:count]]
+    draft = Draft()
+    draft.pick(contexts)
+    draft.set(("platform", "type"), platform)
+    for index, context in enumerate(contexts):
+        draft.set(("clusters", index, "domain"), f"{context}.example.test")
+    network = draft.evaluate().network
+    specs = [ClusterSpec(context) for context in (*contexts, "spare")]
+    async with serve(specs, speed=30, state_dir=folder, domains=[one.domain for one in network.clusters]) as sandbox:
+        scene = Scene(network, sandbox)
+        code, reasons = ended(await scene.deploy(check=False))
+        assert code == 0, reasons
+        await asyncio.sleep(10)
+        for drill, index in drills:
+            await drill(OutageDrill(scene, sandbox, index))
+
+
+@pytest.mark.parametrize("platform", ["fabric", "besu"])
+def test_three_clusters_survive_the_loss_of_the_founder(platform, tmp_path):
+    drills = (OutageDrill.silence_api, OutageDrill.drop_traffic, OutageDrill.stop_nodes, OutageDrill.replace_cluster)
+    play(run_drills(platform, 3, tmp_path, [(drill, 0) for drill in drills]))
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("count", range(3, 9))
+@pytest.mark.parametrize("platform", ["fabric", "besu"])
+def test_the_proposal_survives_the_loss_of_any_cluster(platform, count, tmp_path):
+    positions = (0, 1, -1)  # the founder, another voter, and the last cluster, which may have no orderer
+    drills = [(drill, index) for index in positions for drill in (OutageDrill.drop_traffic, OutageDrill.stop_nodes)]
+    drills += [(OutageDrill.silence_api, -1), (OutageDrill.respond_late, 1), (OutageDrill.watch_rehearsal, 0)]
+    play(run_drills(platform, count, tmp_path, [*drills, (OutageDrill.replace_cluster, (count + 1) % 3)]))

@@ -1,0 +1,37 @@
+"""Peers get shorter timeouts only where another cluster can take over, and the preset can override them."""
+
+from __future__ import annotations
+
+from bevel_tui import api
+from bevel_tui.plan.build import build
+from bevel_tui.plan.corrections import list_revisions, revert_missing_corrections
+
+BROADCAST = "CORE_PEER_GATEWAY_BROADCASTTIMEOUT"
+ENDORSEMENT = "CORE_PEER_GATEWAY_ENDORSEMENTTIMEOUT"
+
+
+def find_peer(network):
+    return next(step for step in build(network).steps if step.id.endswith("carrier-net/peer0"))
+
+
+def read_variables(step):
+    return {one["name"]: one["value"] for one in step.values["global"]["containerChanges"]["peer0"].get("env", ())}
+
+
+def test_only_networks_with_orderers_in_three_clusters_get_the_timeouts():
+    assert read_variables(find_peer(api.load("fabric-three-clusters")))[BROADCAST] == "3s"
+    assert BROADCAST not in read_variables(find_peer(api.load("fabric-two-clusters")))
+
+
+def test_a_running_peer_keeps_its_timeouts():
+    peer = find_peer(api.load("fabric-three-clusters"))
+    stored = list_revisions(peer)
+    del stored["fabric-cluster-failover"]
+    assert BROADCAST not in read_variables(revert_missing_corrections(peer, stored))
+
+
+def test_the_preset_overrides_a_timeout():
+    network = api.load("fabric-three-clusters")
+    pods = network.pods.model_validate({"roles": {"peer": {"env": {ENDORSEMENT: "1m"}}}})
+    variables = read_variables(find_peer(network.model_copy(update={"pods": pods})))
+    assert BROADCAST in variables and ENDORSEMENT not in variables
