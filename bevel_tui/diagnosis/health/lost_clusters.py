@@ -73,8 +73,8 @@ def _has_other_faults(health: Health, cluster: str) -> bool:
 
 
 def _name_stopped_cluster(health: Health, cluster: str, nodes: Sequence[NodeState]) -> Health:
-    # the existing reason is more specific for a pod that still runs, but hangs or is not ready
-    is_stopped = bool(nodes) and all(state.state == "down" and not state.pod for state in nodes)
+    # the existing reason is more specific for a pod in which something still responds
+    is_stopped = bool(nodes) and all(state.state == "down" and not state.has_any_response for state in nodes)
     if not is_stopped or len({state.cluster for state in health.nodes}) < 3:
         return health
     reason = f"all nodes in cluster {cluster} are down"
