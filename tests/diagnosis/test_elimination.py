@@ -121,6 +121,17 @@ def test_mixed_results_are_intermittent_unless_the_failure_is_older():
     assert eliminate([replace(FAILURE, age=30.0), SUCCESS]) == []
 
 
+def test_a_logged_failure_is_only_ended_by_a_later_success():
+    logged = replace(FAILURE, source="log", age=5.0)
+    assert eliminate([logged, replace(SUCCESS, age=4.0)]) == []
+    assert len(eliminate([logged, replace(SUCCESS, age=6.0)])) == 1
+
+
+@pytest.mark.parametrize(("error", "is_split"), [("handshake failed: EOF", True), ("reading from server: EOF", False)])
+def test_only_a_new_connection_that_is_closed_shows_a_cut(error, is_split):
+    assert read_health(fail_one_way(error)).is_split == is_split
+
+
 def test_timeouts_alone_name_both_suspects_instead_of_a_partition():
     snapshot = take(describe(*TWO), HEALTHY)
     for pair in permutations(("maker", "carrier")):

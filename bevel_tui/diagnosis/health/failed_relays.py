@@ -85,9 +85,13 @@ def advise_on_relay(fault: ConnectionFault) -> str:
             f"A probe pod in {source} can connect, so the fault is intermittent or affects only the pods of {sender}'s "
             "peers. Check their NetworkPolicies, and the firewalls of their machines. To repeat the test, run:"
         )
+    if fault.suspects == ("program",):
+        return f"A peer of {sender} or {partner} is too slow to respond. Check their logs and load. To test again afterwards, run:"
     causes = []
     if "link" in fault.suspects and source == target:
         causes.append(f"a NetworkPolicy or missing hairpin NAT keeps pods in {source} from reaching their own gateway")
+    elif "link" in fault.suspects and fault.failure.outcome == "closed":
+        causes.append(f"a proxy, a firewall or a reloading gateway closes the connections from {source} to {target}")
     elif "link" in fault.suspects:
         causes.append(f"a firewall, a route or the MTU drops packets from {source} to {target}")
     if not set(fault.suspects) <= {"link", "program"}:

@@ -163,7 +163,7 @@ def _read_relay(
         host=endpoint.host if endpoint else "",
         port=endpoint.port if endpoint else 0,
         size=TransferSize.CONNECTION if outcome in UNCONNECTED else TransferSize.HANDSHAKE,
-        is_new=False,
+        is_new=outcome in UNCONNECTED or "handshake failed" in answer.detail,
         organizations=(answer.organization, answer.partner),
         error=answer.detail,
     )

@@ -90,7 +90,7 @@ class ConnectionFault:
         if failure.outcome in UNCONNECTED:
             return True
         is_cut_short = failure.source == "probe" or (failure.source, failure.outcome) == ("relay", "closed")
-        return is_cut_short and self.suspects == ("link",)
+        return is_cut_short and failure.is_new and self.suspects == ("link",)
 
 
 #: a suspect and the names that identify it, which all failures that it can explain have in common
@@ -105,7 +105,8 @@ def eliminate(observations: Sequence[Observation]) -> list[ConnectionFault]:
     for failure in (one for one in observations if one.outcome != "ok"):
         candidates = _list_candidates(failure, observations)
         # A log only tells what has happened, whereas a test from the same round shows an intermittent fault.
-        later = [one for one in successes if not _is_current(failure, one) or failure.source == "log"]
+        margin = 0.0 if failure.source == "log" else ROUND_SECONDS
+        later = [one for one in successes if one.age + margin < failure.age]
         if not _list_uncleared(candidates, failure, later):
             continue
         possible[failure] = _list_uncleared(candidates, failure, successes)
