@@ -98,8 +98,11 @@ def _loses_part(quorum: NodeQuorum, node: LedgerNode, remaining: Collection[Ledg
     )
 
 
-def _can_spare(service: Service, node: LedgerNode) -> bool:
-    return service.quorum.is_met(set(service.quorum.list_nodes()) - {node})
+def _can_spare(service: Service, node: LedgerNode, absent: Collection[str] = ()) -> bool:
+    nodes = set(service.quorum.list_nodes())
+    if node in nodes:
+        nodes = {other for other in nodes if other.id not in absent}
+    return service.quorum.is_met(nodes - {node})
 
 
 def list_paused_services(services: Iterable[Service], node: LedgerNode) -> list[Service]:
@@ -120,16 +123,16 @@ def make_sentence(clause: str) -> str:
     return f"{clause[0].upper()}{clause[1:]}."
 
 
-def list_pauses(network: Network, restarting: Collection[str]) -> list[Effect]:
+def list_pauses(network: Network, restarting: Collection[str], absent: Collection[str] = ()) -> list[Effect]:
     """Return an effect for each service that pauses, even with all nodes healthy, during a rolling restart.
 
     `restarting` contains the step IDs of the releases. The effect is a warning if everyone's transactions fail, and a
-    note if only one organization is affected.
+    note if only one organization is affected. `absent` contains those of the nodes that only start afterwards.
     """
     nodes = [node for node in list_stoppable_nodes(network) if node.id in restarting]
     effects = []
     for service in list_services(network) if nodes else ():
-        needed_nodes = [node for node in nodes if not _can_spare(service, node)]
+        needed_nodes = [node for node in nodes if not _can_spare(service, node, absent)]
         if needed_nodes:
             sentence = describe_pause([service], needed_nodes)
             result = f"{service.name} may have paused while {join_names(needed_nodes)} restarted"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui import api
+from bevel_tui.network.stop_rule import list_pauses
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_revisions, revert_missing_corrections
 
@@ -35,3 +36,11 @@ def test_the_preset_overrides_a_timeout():
     pods = network.pods.model_validate({"roles": {"peer": {"env": {ENDORSEMENT: "1m"}}}})
     variables = read_variables(find_peer(network.model_copy(update={"pods": pods})))
     assert BROADCAST in variables and ENDORSEMENT not in variables
+
+
+def test_a_restart_pauses_the_channel_while_another_orderer_is_absent():
+    network = api.load("fabric-three-clusters")
+    restarting = ["west/carrier-net/orderer-carrier-1"]
+    assert not list_pauses(network, restarting)
+    (pause,) = list_pauses(network, restarting, absent=["east/supplychain-net/orderer1"])
+    assert pause.reason == "channel allchannel pauses while carrier/orderer-carrier-1 restarts"
