@@ -56,7 +56,9 @@ PUBLIC_BOOTSTRAP = Correction(
     is_offered=False,
 )
 CLUSTER_FAILOVER = Correction(
-    "fabric-cluster-failover", "When a cluster is lost, peers wait 30 seconds for each of its orderers and endorsers."
+    "fabric-cluster-failover",
+    "Peers wait 30 seconds for each node of a lost cluster. With this correction, every orderer must respond within 3 "
+    "seconds, and every endorser within 10.",
 )
 
 _CA = "fabric-ca-server"
