@@ -105,6 +105,15 @@ class OutageDrill:
         await self.scale_nodes(1)
         await self.expect_recovery()
 
+    async def lose_quorum(self):
+        other = OutageDrill(self.scene, self.sandbox, -1)
+        await other.scale_nodes(0)
+        await self.cut_off()
+        await asyncio.sleep(120)
+        word, text, causes = await self.read_status()
+        assert word == "Down" and {cluster for _, cluster in causes} == {self.cluster.name, other.cluster.name}
+        assert f"cluster {self.cluster.name} is not responding" in text and f"{other.organization}/" in text
+
     async def watch_rehearsal(self):
         """Follow the manual's rehearsal with an open dashboard."""
         async with api.watch([self.scene.network], kubeconfig=self.scene.kubeconfig, probe=30) as watching:
@@ -163,6 +172,12 @@ async def run_drills(platform, count, folder, drills):
 def test_three_clusters_survive_the_loss_of_the_founder(platform, tmp_path):
     drills = (OutageDrill.silence_api, OutageDrill.drop_traffic, OutageDrill.stop_nodes, OutageDrill.replace_cluster)
     play(run_drills(platform, 3, tmp_path, [(drill, 0) for drill in drills]))
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("platform", ["fabric", "besu"])
+def test_a_second_loss_is_reported_with_both_causes(platform, tmp_path):
+    play(run_drills(platform, 3, tmp_path, [(OutageDrill.lose_quorum, 0)]))
 
 
 @pytest.mark.repeated

@@ -1,4 +1,4 @@
-"""Name the cluster that a working ledger is missing, instead of one of that cluster's nodes.
+"""Name the cluster that a ledger is missing, instead of one of that cluster's nodes.
 
 Pods keep running without their API server, so its silence says nothing about them. Only the nodes in the other clusters
 can tell that a cluster is cut off.
@@ -9,18 +9,23 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health, describe_failures
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, is_missed
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
+_CUT_OFF = "cluster {} is not responding, and the other nodes have lost contact with it"
+
 
 def name_lost_cluster(snapshot: Snapshot, shape: LedgerShape, health: Health) -> Health:
     """Return `health` with a reason that names the missing cluster, if that cluster accounts for every fault."""
+    silent = {cluster.cluster for cluster in snapshot.clusters if cluster.access.state == "unreachable"}
+    silent |= {check.cluster for check in snapshot.checks if check.code == "cluster-cluster-unreachable"}
+    if health.is_consensus_down:
+        return _name_lost_voters(shape, health, silent)
     if health.answer != "yes":
         return health
-    silent = {cluster.cluster for cluster in snapshot.clusters if cluster.access.state == "unreachable"}
     missing = {
         one.cluster for one in health.nodes if one.state == "down" or (one.cluster in silent and one.node.managed)
     }
@@ -33,16 +38,14 @@ def name_lost_cluster(snapshot: Snapshot, shape: LedgerShape, health: Health) ->
     if cluster not in silent:
         return _name_stopped_cluster(health, cluster, nodes)
     if is_cut_off(shape, health, cluster):
-        return replace(
-            health, reason=f"cluster {cluster} is not responding, and the other nodes have lost contact with it"
-        )
+        return replace(health, reason=_CUT_OFF.format(cluster))
     return replace(health, reason=f"cluster {cluster}'s API server is not responding, so its nodes cannot be checked")
 
 
 def is_cut_off(shape: LedgerShape, health: Health, cluster: str) -> bool:
-    """Return whether the ledger works without a cluster, and its other nodes miss all of that cluster's nodes."""
+    """Return whether the nodes in the other clusters miss all of a cluster's nodes."""
     nodes = _list_ledger_holders(health, cluster)
-    return health.answer == "yes" and bool(nodes) and all(is_missed(shape, state, health.nodes) for state in nodes)
+    return bool(nodes) and all(is_missed(shape, state, health.nodes, counts_halt=False) for state in nodes)
 
 
 def list_expected_peers(peers: Sequence[NodeState], organization: str) -> list[LedgerNode]:
@@ -70,6 +73,18 @@ def _has_other_faults(health: Health, cluster: str) -> bool:
         or any(cluster not in cut for cut in health.cuts)
         or any(cluster not in (loss.source, loss.target) for loss in health.packet_losses)
     )
+
+
+def _name_lost_voters(shape: LedgerShape, health: Health, silent: set[str]) -> Health:
+    voters = [state for state in health.nodes if state.node.role in VOTER_ROLES]
+    clusters = sorted(silent.intersection(state.cluster for state in voters))
+    reasons = [_CUT_OFF.format(cluster) for cluster in clusters if is_cut_off(shape, health, cluster)]
+    if not reasons:
+        return health
+    down = [state for state in voters if state.state == "down"]
+    if down:
+        reasons.append(describe_failures(down))
+    return replace(health, reason="; ".join(reasons))
 
 
 def _name_stopped_cluster(health: Health, cluster: str, nodes: Sequence[NodeState]) -> Health:

@@ -227,8 +227,11 @@ def _mark_silent_kubelets(snapshot: Snapshot, shape: LedgerShape, states: list[N
     return [replace(one, state="unseen", has_silent_kubelet=True) if one.node in unseen else one for one in states]
 
 
-def is_missed(shape: LedgerShape, state: NodeState, states: Sequence[NodeState]) -> bool:
-    """Return whether a request to a node was lost, or the nodes that should be connected to it see only each other."""
+def is_missed(shape: LedgerShape, state: NodeState, states: Sequence[NodeState], *, counts_halt: bool = True) -> bool:
+    """Return whether a request to a node was lost, or the nodes that should be connected to it see only each other.
+
+    With `counts_halt`, a chain that has stopped is enough.
+    """
     node = state.node
     reads = [read for other in states for read in other.relayed if read.partner == node.organization]
     if state.unresponsive_processes or (node.role == "peer" and any(read.state == "silent" for read in reads)):
@@ -241,7 +244,7 @@ def is_missed(shape: LedgerShape, state: NodeState, states: Sequence[NodeState])
     for channel in shape.metrics.list_channels(node) or ("",):
         witnesses = [other for other in states if not channel or other.node.role == node.role]
         readings = list(filter(None, (other.find_figures(channel) for other in witnesses)))
-        is_halted = all(shape.is_overdue(one.block_age) for one in readings)
+        is_halted = counts_halt and all(shape.is_overdue(one.block_age) for one in readings)
         counts = [one.peers for one in readings if one.peers is not None]
         if (readings and is_halted) or (counts and max(counts) < len(readings)):
             return True

@@ -12,7 +12,7 @@ from bevel_tui.records.snapshot import Snapshot
 
 _CUT_OFF = Clue(
     "The nodes in the other clusters have lost contact with it too.",
-    "Check the cluster and its network connection. When it returns, its nodes catch up by themselves. If it is lost for "
+    "Check the cluster and its network connection. If it is lost for "
     "good, restore its organizations' backups into a new cluster with bevel-tui restore, then deploy.",
     Basis.RELATED,
 )

@@ -11,7 +11,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cache, partial
 from itertools import chain, starmap
@@ -671,7 +671,8 @@ async def _examine_while_connecting(watching: Watching, within: float, probe: bo
     async with run_tasks(watching.settled(within)) as (reading,):
         await asyncio.wait([reading], timeout=_HEAD_START_SECONDS)
         while not reading.done() and (busy := _list_feeds_being_read(watching)):
-            async with run_tasks(busy[0].settled.wait()) as (settling,):
+            settled: Awaitable[bool] = busy[0].settled.wait()
+            async with run_tasks(settled) as (settling,):
                 await asyncio.wait([reading, settling], return_when=asyncio.FIRST_COMPLETED)
         late = [feed for feed in watching.feeds.values() if not feed.settled.is_set()]
         if not reading.done() and len(late) < len(watching.feeds):
