@@ -27,6 +27,7 @@ from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.gateway_startup import correct_stuck_gateways
 from bevel_tui.plan.decide.joined_validators import list_replaced_validators
 from bevel_tui.plan.decide.listener_names import name_listeners
+from bevel_tui.plan.decide.lost_redundancy import warn_about_critical_clusters
 from bevel_tui.plan.decide.move_rules import check_moves
 from bevel_tui.plan.decide.node_ports import compare_shared_gateways
 from bevel_tui.plan.decide.option_effects import add_option_effects
@@ -130,6 +131,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
     proposal = replace(proposal, effects=(*proposal.effects, *list_unverified_removals(proposal, present)))
     proposal = replace(proposal, effects=(*proposal.effects, *list_replaced_validators(proposal)))
     proposal = replace(proposal, effects=(*proposal.effects, *warn_about_dropped_nodes(proposal, present)))
+    proposal = replace(proposal, effects=(*proposal.effects, *warn_about_critical_clusters(proposal)))
     effects = [
         *network_state.list_state_effects(proposal),
         Effect(action="use-data", steps=tuple(step.id for step in proposal.plan.steps)),

@@ -13,6 +13,7 @@ from bevel_tui.network.node_effects import NodeChange
 from bevel_tui.plan.build import build
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.lost_redundancy import warn_about_critical_clusters
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.step_queries import select_releases
@@ -67,6 +68,17 @@ def test_every_ledger_lists_organizations_and_then_edits(ledger):
     label, timeout = list_change_rows(propose_change(network, add_label(network)))
     assert (label.subject, len(label.restarts)) == ("pods: labels team", 1)
     assert (timeout.subject, timeout.restarts) == ("probe: timeout", ())
+
+
+def test_an_edit_that_makes_a_cluster_critical_gets_a_warning():
+    network = resolve_defaults(api.load("besu-three-clusters"))
+    *others, last = network.organizations
+    grown = last.model_copy(update={"besu": last.besu.model_copy(update={"validators": 4})})
+    uneven = network.model_copy(update={"organizations": (*others, grown)})
+    proposal = propose_change(network, uneven)
+    assert [effect.subject for effect in warn_about_critical_clusters(proposal)] == [last.cluster]
+    assert [row.sign for row in list_change_rows(proposal)] == ["+", "+"]
+    assert warn_about_critical_clusters(replace(proposal, network=add_label(network))) == []
 
 
 def test_a_repair_is_listed_with_or_without_edits():
