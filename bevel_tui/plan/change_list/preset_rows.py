@@ -17,12 +17,14 @@ from bevel_tui.plan.masked_json import MASK, is_secret_key
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.fields import SecretRef
-from bevel_tui.records.masking.harmless_values import locate_items
+from bevel_tui.records.masking.harmless_values import is_harmless
 from bevel_tui.records.masking.redaction import mask_text
 from bevel_tui.records.text.differing_parts import cut_to_difference
 
 _UNSET = "not set"
 _MAX_VALUE_CHARS = 60
+#: Users can put anything in these fields, and rows end up in reports, so only values of a harmless format are shown.
+_FREE_FIELDS = frozenset({"annotations", "args", "env", "gateway_annotations", "parameters", "values"})
 _ABBREVIATIONS = frozenset({"ca", "cenm", "cli", "cpu", "dns", "evm", "id", "ip", "ipfs", "msp", "p2p", "rpc", "ttl"})
 
 
@@ -67,7 +69,7 @@ def list_ledger_entries(network: Network) -> Iterator[ChangeRow]:
 def _describe_field(network: Network, field: ChangedField) -> list[ChangeRow]:
     scope, words = _name_field(network, field)
     if not field.is_entry:
-        return list(_compare_values(scope, words, str(field.path[-1]), field.before, field.after))
+        return list(_compare_values(scope, words, [str(field.path[-1])], field.before, field.after))
     subject = _name_entry(str(field.path[-1]), field.after or field.before)
     is_nested = any(isinstance(part, int) for part in field.path)
     return [
@@ -79,7 +81,7 @@ def _name_field(network: Network, field: ChangedField) -> tuple[str, list[str]]:
     """Return the section or list entry that a field belongs to, and the words for the rest of its path."""
     ledger = platform(network.platform.type)
     key = str(field.path[0])
-    scope = ledger.title if key == "platform" else _spell_out(key)
+    scope = ledger.title.removeprefix("Hyperledger ") if key == "platform" else _spell_out(key)
     words: list[str] = []
     node: Any = getattr(network, key)
     for part in field.path[1:]:
@@ -90,7 +92,7 @@ def _name_field(network: Network, field: ChangedField) -> tuple[str, list[str]]:
         else:
             key = part
             node = getattr(node, part, None)
-            words += [] if part == ledger.roles_field else [_spell_out(part)]
+            words += [] if part in (ledger.roles_field, "roles") else [_spell_out(part)]
     return scope, words
 
 
@@ -102,22 +104,26 @@ def _spell_out(key: str) -> str:
     return " ".join(word.upper() if word in _ABBREVIATIONS else word for word in key.split("_"))
 
 
-def _compare_values(scope: str, words: Sequence[str], key: str, old: object, new: object) -> Iterator[ChangeRow]:
+def _compare_values(
+    scope: str, words: Sequence[str], keys: Sequence[str], old: object, new: object
+) -> Iterator[ChangeRow]:
     if old == new:
         return
     subject = f"{scope}: {' '.join(words)}" if words else scope
     old_children = _read_children(old, new)
     new_children = _read_children(new, old)
-    if old_children is None or new_children is None or is_secret_key(key):
-        old_text, new_text = cut_to_difference(_show_value(old, key), _show_value(new, key), _MAX_VALUE_CHARS)
+    if old_children is None or new_children is None:
+        old_text, new_text = cut_to_difference(_show_value(old, keys), _show_value(new, keys), _MAX_VALUE_CHARS)
         yield ChangeRow(sign="~", subject=subject, old=str(old_text), new=str(new_text))
         return
-    if not words:  # an optional section, such as `monitoring`
+    if not words and None in (old, new):  # an optional section, such as `monitoring`
         yield ChangeRow(sign="+" if old is None else "-", subject=subject)
     is_model = isinstance(old or new, BaseModel)
     for name in {**new_children, **old_children}:
         word = _spell_out(name) if is_model else str(name)
-        yield from _compare_values(scope, [*words, word], str(name), old_children.get(name), new_children.get(name))
+        yield from _compare_values(
+            scope, [*words, word], [*keys, str(name)], old_children.get(name), new_children.get(name)
+        )
 
 
 def _read_children(value: object, counterpart: object) -> Mapping[str, object] | None:
@@ -131,27 +137,24 @@ def _read_children(value: object, counterpart: object) -> Mapping[str, object] |
     return {} if value is None and isinstance(counterpart, Mapping) else None
 
 
-def _show_value(value: object, key: str) -> str:
+def _show_value(value: object, keys: Sequence[str]) -> str:
     """Format a value. Secret references are shown by name, and anything else that may be a secret is masked."""
     if isinstance(value, SecretRef):
         return f"<env:{value.env}>" if value.env else f"<file:{value.file}>"
     if value in (None, "", (), [], {}):
         return _UNSET
-    if is_secret_key(key):
+    text = _format_value(value)
+    if is_secret_key(keys[-1]) or not (_FREE_FIELDS.isdisjoint(keys) or is_harmless(text, keys)):
         return MASK
+    return mask_text(text)
+
+
+def _format_value(value: object) -> str:
     if isinstance(value, BaseModel):
         value = value.model_dump(exclude_defaults=True)
     if isinstance(value, Mapping):
-        return _show_mapping(value)
+        pairs = ", ".join(f"{name}: {_format_value(item)}" for name, item in value.items())
+        return f"{{{pairs}}}"
     if isinstance(value, list | tuple):
-        return mask_text(", ".join(_show_value(item, path[-1]) for path, item in locate_items((key,), value)))
-    return str(value).lower() if isinstance(value, bool) else mask_text(str(value))
-
-
-def _show_mapping(mapping: Mapping[str, object]) -> str:
-    pairs = []
-    for name, value in mapping.items():
-        # a variable's name tells whether its value is a secret
-        key = mapping.get("name", name) if name == "value" else name
-        pairs.append(f"{name}: {_show_value(value, str(key))}")
-    return f"{{{', '.join(pairs)}}}"
+        return ", ".join(map(_format_value, value))
+    return str(value).lower() if isinstance(value, bool) else str(value)

@@ -54,11 +54,17 @@ def list_change_rows(proposal: Proposal) -> tuple[ChangeRow, ...]:
     organization_rows = list(_list_organization_rows(work))
     rows = [*organization_rows, *_list_edit_rows(work, organization_rows)]
     rows += _list_step_rows(work, rows, _collect_ids(organization_rows))
-    unique_rows: dict[tuple[str, ...], ChangeRow] = {}
-    for row in (*stepless_rows, *rows):
+    return tuple(sorted(_merge_equal_rows([*stepless_rows, *rows]), key=lambda row: "+~-".index(row.sign)))
+
+
+def _merge_equal_rows(rows: Sequence[ChangeRow]) -> list[ChangeRow]:
+    merged: dict[tuple[str, ...], ChangeRow] = {}
+    for row in rows:
         identity = (row.sign, row.subject, row.old, row.new, row.detail)
-        unique_rows.setdefault(identity, row)
-    return tuple(sorted(unique_rows.values(), key=lambda row: "+~-".index(row.sign)))
+        first = merged.get(identity, row)
+        step_ids = tuple(dict.fromkeys((*first.steps, *row.steps)))
+        merged[identity] = first.model_copy(update={"steps": step_ids, "restarts": first.restarts or row.restarts})
+    return list(merged.values())
 
 
 def _collect_ids(rows: Sequence[ChangeRow]) -> set[str]:
@@ -89,12 +95,12 @@ def _list_organization_rows(work: PendingWork) -> Iterator[ChangeRow]:
     facts = proposal.former_state
     releases = pair_releases(proposal.plan.steps, proposal.decisions)
     running = {step.organization for step, decision in releases if decision.records and step.id not in work.rebuilt_ids}
-    wanted = {each.name for each in proposal.network.organizations}
+    wanted = [each.name for each in proposal.network.organizations]
     is_unfinished = facts is not None and not facts.is_complete and facts.completed is None
     established = set() if is_unfinished else running
     if facts is not None:
         established = established & {each.name for each in facts.deployed.organizations}
-    groups: dict[tuple[Literal["+", "-"], str], list[Step]] = {}
+    groups: dict[tuple[Literal["+", "-"], str], list[Step]] = {("+", name): [] for name in wanted}
     for step in work.steps.values():
         name = step.organization
         if name is None or step.kind == "handoff":
@@ -103,10 +109,11 @@ def _list_organization_rows(work: PendingWork) -> Iterator[ChangeRow]:
             if name not in wanted or (name not in running and step in proposal.removals.early):
                 groups.setdefault(("-", name), []).append(step)
         elif name in wanted and name not in established:
-            groups.setdefault(("+", name), []).append(step)
+            groups["+", name].append(step)
     for (sign, name), steps in groups.items():
-        yield _describe_organization(work, sign, name, steps, is_begun=sign == "+" and name in running)
-    if groups and (is_unfinished or (facts is None and running <= {None})):
+        if steps:
+            yield _describe_organization(work, sign, name, steps, is_begun=sign == "+" and name in running)
+    if any(groups.values()) and (is_unfinished or (facts is None and running <= {None})):
         yield from list_ledger_entries(proposal.network)
 
 
@@ -129,15 +136,20 @@ def _describe_organization(
 
 def _list_edit_rows(work: PendingWork, organization_rows: Sequence[ChangeRow]) -> Iterator[ChangeRow]:
     proposal = work.proposal
-    listed = {(row.sign, row.subject) for row in organization_rows}
-    listed |= {("-", f"cluster {name}") for name in list_forgotten_clusters(proposal)}
+    listed = {(row.sign, row.subject): row for row in organization_rows}
+    forgotten = {f"clusters.{name}" for name in list_forgotten_clusters(proposal)}
     traced = list(trace_edits(proposal))
     traced_ids = {step_id for _, step_ids in traced for step_id in step_ids or ()}
     # A restart that no edit accounts for may still follow from one, for example through a handoff.
     are_restarts_traced = not work.name_restarts(work.steps.keys() - traced_ids)
     for edit, affected_ids in traced:
         step_ids = work.select_ids(work.steps if affected_ids is None else affected_ids)
-        if (edit.rows[0].sign, edit.rows[0].subject) in listed:
+        organization_row = listed.get((edit.rows[0].sign, edit.rows[0].subject))
+        if organization_row is not None and affected_ids:  # adds what the other organizations do for it
+            yield organization_row.model_copy(
+                update={"steps": step_ids, "restarts": work.name_restarts(step_ids) or None}
+            )
+        if organization_row is not None or edit.field.name in forgotten:
             continue
         if affected_ids and not step_ids and not proposal.refusals:  # an earlier run or another operator applies it
             continue

@@ -31,7 +31,7 @@ def collect_results(view: RunView) -> RunResults:
     for notice in view.notices:
         group = _choose_group(results, notice)
         sentence = notice.result or notice.text
-        is_listed = bool(view.changes) and notice.code in RESTATED_EFFECTS and group is results.changes
+        is_listed = bool(view.changes) and notice.code in RESTATED_EFFECTS
         if _is_lasting(view, notice) and not is_listed and sentence not in group:
             group.append(sentence)
     return results

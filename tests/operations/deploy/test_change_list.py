@@ -8,6 +8,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.network.model import Network
+from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.deployment.run_changes import list_row_states
 from bevel_tui.views.state import RunView
 from tests.deployed import with_deployed_copy
@@ -52,6 +53,7 @@ async def test_two_edits_are_two_rows(deployed):
 @pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
 async def test_a_failed_upgrade_is_not_claimed_and_can_be_taken_back(deployed):
+    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "image-missing:*:26.11.99")
     missing = edit_network(deployed.network, {"platform.version": "26.11.99"})
     ((upgrade, state),) = await deploy_as_previewed(missing, deployed.options)
     assert (upgrade.subject, upgrade.new, state) == ("Besu: version", "26.11.99", "not finished")
