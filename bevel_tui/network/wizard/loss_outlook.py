@@ -62,6 +62,8 @@ def assess_network(network: Network) -> LossOutlook:
         return LossOutlook("unknown", _OUTSIDE, states)
     is_total = all(_is_total_outage(critical[name], services) for name in needed)
     sentence = f"Losing {join_names(needed, 'or', most=3)} stops {'the ledger' if is_total else 'some transactions'}."
+    if all(service.kind == "endorsement" for name in needed for service in critical[name]):
+        sentence += " Too few organizations could endorse."
     return LossOutlook("warning", sentence, states)
 
 

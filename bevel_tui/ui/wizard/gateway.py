@@ -41,7 +41,7 @@ class GatewayScreen(ShortcutStepScreen):
     """
 
     section_id = "gateway"
-    remark = "the rest is optional"
+    remark = "rest optional"
 
     def content(self) -> ComposeResult:
         refusals = self._list_unsupported_reasons()

@@ -40,7 +40,7 @@ from bevel_tui.ui.wizard.step import StepScreen, create_step_screen
 from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views import review_facts
 from bevel_tui.views.change_list import draw_review
-from bevel_tui.views.confirmation_text import size, targets
+from bevel_tui.views.confirmation_text import targets
 from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.effects import list_needed_names
 from bevel_tui.views.plan_needs import draw_needs
@@ -462,7 +462,7 @@ class ReviewScreen(StepScreen):
             changes = self._draw_changes(_DIALOG_WIDTH).plain
             return [f"Changes to network {network.name} in these clusters:\n{places}", changes]
         notes = [f"Note: {note}" for note in plan.notes]
-        return [f"Network {network.name}: {size(plan)} in these clusters:\n{places}", *notes]
+        return [f"Network {network.name}: {review_facts.describe_size(self._forecast)}:\n{places}", *notes]
 
     def _offer_rehearsal(self, unknown: tuple[str, ...]) -> None:
         """Offer simulated, local or other clusters when the preset's contexts are missing from the kubeconfig."""

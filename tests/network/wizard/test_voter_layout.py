@@ -181,7 +181,7 @@ def test_loss_of_one_channel_is_not_called_a_stopped_ledger():
     draft = propose("fabric", 3)
     draft.set(("platform", "channels"), [{"name": "everyone"}, {"name": "own", "participants": ["carrier"]}])
     outlook = predict_losses(draft)
-    assert outlook.sentence == "Losing west stops some transactions."
+    assert outlook.sentence == "Losing west stops some transactions. Too few organizations could endorse."
     assert outlook.clusters == {"east": "ok", "west": "warning", "north": "ok"}
 
 
