@@ -65,10 +65,13 @@ async def _serve_websocket(
     if not _wants_websocket(request):
         return web.Response(status=400, text='Can "Upgrade" only to "WebSocket".')
     socket = web.WebSocketResponse(heartbeat=30)
-    await socket.prepare(request)
-    async for message in socket:
-        if message.type == WSMsgType.TEXT:
-            await socket.send_str(answer(message.data.encode()).body.decode())
+    try:
+        await socket.prepare(request)
+        async for message in socket:
+            if message.type == WSMsgType.TEXT:
+                await socket.send_str(answer(message.data.encode()).body.decode())
+    except ConnectionResetError:  # the client has gone; raising would make aiohttp print a traceback
+        return web.Response(status=499)
     return socket
 
 
