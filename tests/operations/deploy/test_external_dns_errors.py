@@ -111,10 +111,11 @@ def test_check_names_the_file_of_a_mounted_secret() -> None:
     controller = ExternalDnsController(
         "dns", "dns", False, ("--source=service", "--provider=azure"), "", secrets={"keys": ""}
     )
-    verdict = evaluate(
-        ExternalDnsFacts("east.example.com", "gw/edge", (controller,), missing_secret="keys", context="east")
+    verdict = evaluate(ExternalDnsFacts("east.example.com", "gw/edge", (controller,), missing_secret="keys"))
+    assert (
+        verdict.command.for_context("east").render()
+        == "kubectl --context east -n dns create secret generic keys --from-file=azure.json"
     )
-    assert verdict.command == "kubectl --context east -n dns create secret generic keys --from-file=azure.json"
 
 
 def test_records_of_external_dns_are_the_announced_names() -> None:
