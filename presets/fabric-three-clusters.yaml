@@ -12,7 +12,7 @@ platform:
   type: fabric
   channels:
     - name: allchannel
-      batch: {timeout: 500ms, max_messages: 500}
+      batch: {timeout: 500ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
 
 gateway:
   type: haproxy

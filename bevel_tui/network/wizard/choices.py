@@ -54,10 +54,15 @@ def name_gateway(gateway: str, edition: str | None = None) -> str:
     return GATEWAYS[gateway].title if gateway in GATEWAYS else gateway
 
 
-#: the ledgers that are always listed; the rest are behind the entry `OTHER_PLATFORMS`
-MAIN_PLATFORMS = ("besu", "fabric")
+#: the entry that unfolds into the ledgers that `list_main_platforms` leaves out
 OTHER_PLATFORMS = "other"
-OTHER_PLATFORMS_ENTRY = ChoiceDescription("Other ledgers", "GoQuorum, Indy, Corda and Substrate")
+
+
+def list_main_platforms() -> tuple[str, ...]:
+    """Return the platforms that the wizard always lists, which are those that are maintained without reservation."""
+    from bevel_tui.platforms.registry import PLATFORMS
+
+    return tuple(name for name, record in PLATFORMS.items() if record.maintenance == "maintained")
 
 
 def group_other_platforms() -> dict[str, tuple[str, ...]]:
@@ -65,7 +70,7 @@ def group_other_platforms() -> dict[str, tuple[str, ...]]:
     from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
     from bevel_tui.platforms.registry import PLATFORMS
 
-    names = [name for name in PLATFORMS if name not in MAIN_PLATFORMS]
+    names = [name for name in PLATFORMS if name not in list_main_platforms()]
     return {
         "Older, tested on real nodes": tuple(name for name in names if name in TESTED_VERSIONS),
         "Never run on real nodes": tuple(name for name in names if name not in TESTED_VERSIONS),

@@ -24,7 +24,7 @@ from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import place
 from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.fields import Field
-from bevel_tui.network.wizard.labels import explain_organizations, explain_term, name_field
+from bevel_tui.network.wizard.labels import explain_organizations, explain_term, find_label, name_field
 from bevel_tui.network.wizard.loss_outlook import predict_losses
 from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.network.wizard.summary import summarize_section
@@ -358,9 +358,14 @@ class PlainWizard:
     def _choose_ledger(self, question: str) -> str:
         """Ask for the ledger. As in the full-screen wizard, the last entry unfolds into the other ledgers."""
         current = self.setup.draft.platform
-        choices = [(name, f"{PLATFORMS[name].title}: {PLATFORMS[name].sentence}") for name in platforms.MAIN_PLATFORMS]
-        if current in platforms.MAIN_PLATFORMS:
-            others = (platforms.OTHER_PLATFORMS, ": ".join(platforms.OTHER_PLATFORMS_ENTRY[:2]))
+        choices = [
+            (name, f"{PLATFORMS[name].title}: {PLATFORMS[name].sentence}") for name in platforms.list_main_platforms()
+        ]
+        if current in platforms.list_main_platforms():
+            others = (
+                platforms.OTHER_PLATFORMS,
+                ": ".join(find_label(("platform", "type"), platforms.OTHER_PLATFORMS)[:2]),
+            )
             answer = self.ask.choice(question, [*choices, others], current)
             if answer != platforms.OTHER_PLATFORMS:
                 return answer

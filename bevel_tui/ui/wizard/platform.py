@@ -7,7 +7,7 @@ from textual.content import Content
 from textual.widgets import Static
 
 from bevel_tui.network.wizard import choices
-from bevel_tui.network.wizard.labels import Label, explain_term
+from bevel_tui.network.wizard.labels import Label, explain_term, find_label
 from bevel_tui.network.wizard.summary import describe_version_status
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import YamlPath
@@ -23,7 +23,8 @@ _TYPE: YamlPath = ("platform", "type")
 
 def _describe_ledger(name: str) -> Label:
     if name == choices.OTHER_PLATFORMS:
-        return Label(f"{choices.OTHER_PLATFORMS_ENTRY.title}…", choices.OTHER_PLATFORMS_ENTRY.sentence)
+        label = find_label(_TYPE, name)
+        return label._replace(title=f"{label.title}…")
     return Label(PLATFORMS[name].title, PLATFORMS[name].purpose or PLATFORMS[name].sentence)
 
 
@@ -37,10 +38,10 @@ class PlatformScreen(StepScreen):
     section_id = "platform"
 
     def content(self) -> ComposeResult:
-        is_folded = self.draft.platform in choices.MAIN_PLATFORMS
+        is_folded = self.draft.platform in choices.list_main_platforms()
         others = [choices.OTHER_PLATFORMS] if is_folded else _list_other_ledgers()
         ledgers = ListedChoice(
-            [*choices.MAIN_PLATFORMS, *others],
+            [*choices.list_main_platforms(), *others],
             self.draft.platform,
             describe=_describe_ledger,
             headings={names[0]: heading for heading, names in choices.group_other_platforms().items() if names},
@@ -70,7 +71,7 @@ class PlatformScreen(StepScreen):
             return True
         others = _list_other_ledgers()
         self._ledgers.show(self.draft.platform)
-        self._ledgers.replace_choices([*choices.MAIN_PLATFORMS, *others], others[0])
+        self._ledgers.replace_choices([*choices.list_main_platforms(), *others], others[0])
         return False
 
     def show_answers(self) -> None:

@@ -348,4 +348,7 @@ def test_proposed_organizations_follow_the_number_of_clusters() -> None:
         counts.append(len(draft.organizations))
     draft.set(("organizations", 0, "name"), "maker")
     draft.pick("abcde")
-    assert [*counts, len(draft.organizations)] == [2, 3, 4, 3, 3]
+    assert [*counts, len(draft.organizations)] == [2, 3, 4, 3, 5]
+    draft.remove_organization(4)  # from now on, their number is the user's choice
+    draft.pick("abcdef")
+    assert len(draft.organizations) == 4
