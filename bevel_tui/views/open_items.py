@@ -27,6 +27,11 @@ ACTION_KEYS: dict[OpenAction, ActionKey] = {
 }
 
 
+def choose_verb(verb: str, items: Sequence[OpenItem]) -> str:
+    """Return the network action for a key. While access is open, the settings open at that row."""
+    return "restrict" if verb == "edit" and any(item.action == "restrict" for item in items) else verb
+
+
 def draw_open_items(items: Sequence[OpenItem], keys: Mapping[str, str], canvas: Canvas) -> list[Line]:
     """Draw a frame with the items and their keys. `keys` has the key for each available `ActionKey.verb`."""
     if not items:

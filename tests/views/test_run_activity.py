@@ -3,7 +3,7 @@
 from bevel_tui import api
 from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.records import events as ev
-from bevel_tui.views.deployment.run_activity import draw_activity, name_work
+from bevel_tui.views.deployment.run_activity import draw_activity, draw_recent_logs, name_work
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import strip_styles
 from bevel_tui.views.text_width import Canvas
@@ -26,6 +26,15 @@ def test_releases_are_named_after_their_purpose():
     assert "carrier/peer0 joins allchannel" not in {name_work(view, step) for step in view.steps.values()}
 
 
+def test_spare_room_shows_the_newest_log_lines():
+    view = start_run()
+    for number in range(9):
+        view.apply(ev.LogLine(step="west/carrier-net/peer0", source="a/b/c", text=str(number), about="output"))
+    rows = [strip_styles(line).strip("│").split() for line in draw_recent_logs(view, Canvas(120, 8))[1:-1]]
+    assert rows == [["carrier/peer0", str(number)] for number in range(3, 9)]
+    assert draw_recent_logs(view, Canvas(120, 7)) == []
+
+
 def test_a_step_shows_its_newest_line_and_the_queue_takes_one():
     view = start_run()
     there = {"step": "west/carrier-net/peer0", "cluster": "west"}
@@ -33,7 +42,7 @@ def test_a_step_shows_its_newest_line_and_the_queue_takes_one():
         (ev.StepStarted(time=1, kind="release", **there), "started"),
         (ev.StepWaiting(time=2, waiting_for=("its volume",), **there), "waiting for its volume"),
         (ev.LogLine(time=3, source="a/b/c", text="Opening the ledger", **there), "Opening the ledger"),
-        (ev.ResourceChanged(time=4, kind="Pod", name="peer0-0", state="ready", **there), "Pod peer0-0 ready"),
+        (ev.ResourceChanged(time=4, kind="Pod", name="peer0-0", state="ready", **there), "Pod peer0-0: ready"),
     ):
         view.apply(event)
         step, queue = read_panel(view)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from textual import work
 
+from bevel_tui.views.open_items import choose_verb
 from bevel_tui.api.evidence import read_secret_values
 from bevel_tui.network.model import Network
 from bevel_tui.records.snapshot import Snapshot
@@ -77,7 +78,8 @@ class NetworkScreen(SourceScreen):
         if not self.source.states:
             self.notify("No network has been found yet.")
         elif (actions := self._make_actions(name)) is not None:
-            getattr(actions, verb)()
+            items = self.source.list_open_items(name or self.get_selected_network_name())
+            getattr(actions, choose_verb(verb, items))()
 
     def _make_actions(self, name: str | None) -> NetworkActions | None:
         from bevel_tui.ui.wizard.network_actions import NetworkActions

@@ -97,7 +97,7 @@ class ReachScreen(BaseScreen):
     def redraw(self) -> None:
         """Redraw the screen if the state has changed."""
         view = self._checked.view
-        state = (id(view), view.revision, self.app.size)
+        state = (id(view), view.revision, self.app.size, self.has_class("-tall"))
         if not self.is_current or not self.is_mounted or state == self._drawn:
             return
         self._drawn = state

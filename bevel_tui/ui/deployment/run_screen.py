@@ -34,13 +34,13 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views.deployment import run_panels, run_problems
-from bevel_tui.views.deployment.run_activity import draw_activity
+from bevel_tui.views.deployment.run_activity import draw_activity, draw_recent_logs
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import is_sandbox_creating_records, list_open_domains, write_sandbox_update
 from bevel_tui.views.deployment.run_progress import draw_past_result, draw_progress
 from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.endpoint_commands import call
-from bevel_tui.views.open_items import draw_open_items
+from bevel_tui.views.open_items import choose_verb, draw_open_items
 from bevel_tui.views.problems import format_problem
 from bevel_tui.views.run_parts import BAD, StepView
 from bevel_tui.views.state_labels import Line, clean
@@ -303,7 +303,8 @@ class DeployScreen(BaseScreen):
         activity = self.query_one("#activity", Lines)
         if activity.region.area:
             canvas = Canvas(activity.room, activity.content_region.height)
-            activity.show(draw_activity(view, get_host(self.app).clock(), canvas))
+            lines = draw_activity(view, get_host(self.app).clock(), canvas)
+            activity.show(lines + draw_recent_logs(view, Canvas(canvas.width, canvas.height - len(lines))))
 
     def action_steps(self) -> None:
         self._show_steps(not self._shows_steps)
@@ -489,9 +490,10 @@ class DeployScreen(BaseScreen):
     async def action_manage(self, verb: str) -> None:
         """Back up or edit the deployed network."""
         deployment = self.session.deployment
-        if deployment is not None and deployment.manage is not None:
+        finished = self.session.view.finished
+        if deployment is not None and deployment.manage is not None and finished is not None:
             with notify_errors(self.app):
-                await deployment.manage(self.app, self.session, verb)
+                await deployment.manage(self.app, self.session, choose_verb(verb, finished.open_items))
 
     def _find_dashboard(self) -> Screen[None] | None:
         screens = reversed(self.app.screen_stack)

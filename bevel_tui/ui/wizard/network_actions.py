@@ -13,6 +13,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
+from bevel_tui.network.wizard.answers import SWITCH
 from bevel_tui import api
 from bevel_tui.api import backup_files
 from bevel_tui.api.inventory import read_deployed
@@ -100,6 +101,11 @@ class NetworkActions:
     def edit(self) -> None:
         """Open the network's settings."""
         self._load_answers(lambda: self._app.push_screen(SettingsScreen(self._setup, simulated=self._simulated)))
+
+    def restrict(self) -> None:
+        """Open the network's settings at the question of who can connect."""
+        create_screen = partial(SettingsScreen, self._setup, simulated=self._simulated, focus=(SWITCH, "reach"))
+        self._load_answers(lambda: self._app.push_screen(create_screen()))
 
     def review(self) -> None:
         """Open the review step for the network's preset."""

@@ -26,7 +26,7 @@ _PURPOSES = (
     ("-init", r".*", "{owner}'s setup"),
     ("key-mgmt", r".*", "{owner}'s keys"),
     ("key-gen", r"(.*)", "keys for {0}"),
-    ("ledger-policies", r".*", "{owner}'s network policies"),
+    ("ledger-policies", r".*", "{owner}'s policies"),
     ("ledger-routes", r".*-access", "{owner}'s gateway access"),
     ("ledger-routes", r"(.*)-\w+", "routes to {0}"),
     ("p2p-route", r"(.*)-p2p", "route to {0}"),
@@ -47,6 +47,7 @@ _PURPOSES = (
 )
 #: if a step's latest line has fewer cells than this, it moves to a line of its own while the panel has room
 _MIN_LATEST_WIDTH = 45
+_MIN_LOG_LINES = 6
 
 
 def draw_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
@@ -59,6 +60,19 @@ def draw_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     lines = _draw_steps(view, current[:room], now, Canvas(inner.width, room, canvas.unicode)) + queue
     note = f"{len(current) - room} more" if len(current) > room else ""
     return draw_frame(lines, canvas, [("Now", "bold")], note=note) if lines else []
+
+
+def draw_recent_logs(view: RunView, canvas: Canvas) -> list[Line]:
+    """Draw the run's latest log lines if there is room. Lines that explain a failure are shown with their problem."""
+    inner = Canvas(canvas.width - 4, canvas.height - 2)
+    if inner.height < _MIN_LOG_LINES:
+        return []
+    entries = [line for line in view.logs if line.about == "output" and line.step and line.text.strip()]
+    lines = []
+    for entry in entries[-inner.height :]:
+        name = inner.column(name_work(view, view.steps[str(entry.step)]), min(36, inner.width // 3))
+        lines.append(inner.fit((f"{name}  ", "dim"), entry.text))
+    return draw_frame(lines, canvas, [("Logs", "bold")]) if lines else []
 
 
 def name_work(view: RunView, step: StepView) -> str:
@@ -128,6 +142,10 @@ def _describe_latest(view: RunView, step: StepView, width: int) -> str:
         entries.append((step.waiting_since or 0.0, _prefer_status(wait, step, width)))
     if step.applied is not None:  # of entries with the same time, the first wins, so this hides the chart's name
         entries.append((step.applied.time, f"Helm {step.applied.action} finished"))
+    for resource in step.resources.values():  # an object's generated name would fill a narrow column
+        status = resource.message or resource.evaluate(has_failed=False)[1]
+        full = f"{resource.kind} {resource.name}: {status}"
+        entries.append((resource.since, full if len(full) <= width else f"{resource.kind}: {status}"))
     entries += list(step.history)[-1:]
     return max(entries, key=lambda entry: entry[0], default=(0.0, ""))[1]
 

@@ -1,7 +1,6 @@
 """The record of a backup counts only for the keys that were saved, and never makes a backup fail."""
 
 import asyncio
-from pathlib import Path
 
 import pytest
 
@@ -16,9 +15,9 @@ from bevel_tui.views.dashboard.recorded_backups import list_backed_up
 from tests.deployed import with_deployed_copy
 
 
-async def back_up(deployed):
-    _, key = create_key(Path("key.txt"))
-    options = BackupOptions(recipients=[key], folder=Path("saved"), kubeconfig=deployed.options.kubeconfig)
+async def back_up(deployed, folder):
+    _, key = create_key(folder / "key.txt")
+    options = BackupOptions(recipients=[key], folder=folder, kubeconfig=deployed.options.kubeconfig)
     return await write_backups(deployed.network, options, Cancellation(), tell=print, warn=print)
 
 
@@ -28,9 +27,9 @@ async def read_backed_up(deployed):
 
 
 @with_deployed_copy("besu-two-clusters")
-async def test_a_record_outlasts_a_deployment_but_does_not_cover_a_new_node(deployed):
+async def test_a_record_outlasts_a_deployment_but_does_not_cover_a_new_node(deployed, tmp_path):
     assert [item.action for item in deployed.events[-1].open_items] == ["back-up", "restrict", "back-up-volumes"]
-    await back_up(deployed)
+    await back_up(deployed, tmp_path)
     assert await read_backed_up(deployed) == {"supplychain", "carrier"}
 
     await asyncio.sleep(2)  # creation times are whole seconds
@@ -42,16 +41,16 @@ async def test_a_record_outlasts_a_deployment_but_does_not_cover_a_new_node(depl
 
 
 @with_deployed_copy("besu-two-clusters")
-async def test_a_backup_that_is_missing_a_key_is_not_recorded(deployed):
+async def test_a_backup_that_is_missing_a_key_is_not_recorded(deployed, tmp_path):
     async with await KubeClient.connect(deployed.network.clusters[0].context, deployed.options.kubeconfig) as client:
         await client.delete(ObjectRef("v1", "Secret", "besu-node-validator-2-keys", "supplychain-bes"))
     with pytest.raises(BevelError):
-        await back_up(deployed)
+        await back_up(deployed, tmp_path)
     assert await read_backed_up(deployed) == {"carrier"}
 
 
 @with_deployed_copy("besu-two-clusters")
-async def test_a_backup_succeeds_if_the_clusters_reject_the_record(deployed):
+async def test_a_backup_succeeds_if_the_clusters_reject_the_record(deployed, tmp_path):
     hook = {
         "name": "policy.example.test",
         "admissionReviewVersions": ["v1"],
@@ -64,4 +63,4 @@ async def test_a_backup_succeeds_if_the_clusters_reject_the_record(deployed):
         async with await KubeClient.connect(cluster.context, deployed.options.kubeconfig) as client:
             await client.create({**kind, "metadata": {"name": "policy"}, "webhooks": [hook]})
         await asyncio.sleep(2)
-        assert await back_up(deployed) == recorded
+        assert await back_up(deployed, tmp_path) == recorded
