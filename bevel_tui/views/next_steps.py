@@ -75,12 +75,12 @@ def suggest_for_open_items(
     running = _write_options(preset, flags, kubeconfig, network, is_local=is_local(network)).running
     if not running:
         return {}
-    back_up = f"bevel-tui backup{running} --new-key backup-key.txt"
+    back_up = f"bevel-tui backup{running}"
     dashboard = f"bevel-tui dashboard{running}"
     return {
-        "back-up": NextStep("Back up", back_up),
-        "back-up-volumes": NextStep("Save its data", f"{back_up} --volumes copy"),
-        "restrict": NextStep("To restrict access, press E in", dashboard),
+        "back-up": NextStep("Back up", f"{back_up} --new-key backup-key.txt"),
+        "back-up-volumes": NextStep("Save its data", f"{back_up} --volumes copy --new-key volumes-key.txt"),
+        "restrict": NextStep("Set `exposure` in the preset, or press E in", dashboard),
         "spread": NextStep("To add nodes elsewhere, press E in", dashboard),
     }
 

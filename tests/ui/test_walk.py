@@ -187,7 +187,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             await ann.presses("enter")
             await ann.expect_screen("blocks", "HEALTHY", "Logs: ", "No backup recorded", "B Back up")
             await ann.presses("E")
-            await ann.sees("▔ Access ▔")
+            await ann.sees("─ Access ─")
             await ann.presses("escape")
             await ann.presses("o")
             await ann.expect_screen("connection", "--connect-to ::127.")

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 
 from textual import work
 
-from bevel_tui.views.open_items import choose_verb
 from bevel_tui.api.evidence import read_secret_values
 from bevel_tui.network.model import Network
 from bevel_tui.records.snapshot import Snapshot
@@ -18,6 +17,7 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import NOT_NOW, DialogButton, notify_errors, show_choice_dialog
 from bevel_tui.views.checks import is_closable
 from bevel_tui.views.one_network import find_network_name
+from bevel_tui.views.open_items import choose_verb
 from bevel_tui.views.report.assistant_text import write_prompt
 from bevel_tui.views.state_labels import clean
 

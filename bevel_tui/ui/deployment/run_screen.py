@@ -71,7 +71,7 @@ class DeployScreen(BaseScreen):
     DeployScreen #side, DeployScreen #activity { width: 1fr; height: 1fr; }
     DeployScreen #tree, DeployScreen #detail, DeployScreen #needs { display: none; height: 1fr; }
     DeployScreen.-needed #needs { display: block; }
-    DeployScreen.-ended #activity, DeployScreen.-needed.-low #activity { display: none; }
+    DeployScreen.-ended #activity, DeployScreen.-crowded #activity { display: none; }
 
     /* The step tree is beside the problems and details, or above them on a narrow terminal. */
     DeployScreen.-steps #map, DeployScreen.-steps #activity { display: none; }
@@ -272,8 +272,11 @@ class DeployScreen(BaseScreen):
         self.set_class(line_count > 0, "-needed")
         self.set_class(line_count > 0 and not self._chose_tab, "-needs-first")
         self.set_class(is_idle, "-ended")
-        is_sized_by_styles = self.has_class("-narrow") if self._shows_steps else is_idle or self.has_class("-low")
-        room = self.query_one("#side").size.height * 3 // (5 if self._shows_steps else 4)
+        height = self.query_one("#side").size.height
+        room = height * 3 // (5 if self._shows_steps else 4)
+        is_crowded = self.has_class("-low") and line_count > max(0, min(room, height - 3))
+        self.set_class(is_crowded, "-crowded")
+        is_sized_by_styles = self.has_class("-narrow") if self._shows_steps else is_idle or is_crowded
         self.query_one("#needs").styles.height = None if is_sized_by_styles else min(line_count, room)
 
     def _build_example_call(self) -> str:

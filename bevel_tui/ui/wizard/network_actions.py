@@ -13,12 +13,12 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
-from bevel_tui.network.wizard.answers import SWITCH
 from bevel_tui import api
 from bevel_tui.api import backup_files
 from bevel_tui.api.inventory import read_deployed
 from bevel_tui.api.previews import preview_removal
 from bevel_tui.network.wizard import tables
+from bevel_tui.network.wizard.answers import SWITCH
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.shell import quoted

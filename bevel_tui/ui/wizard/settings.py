@@ -23,6 +23,7 @@ from bevel_tui.network.wizard.answers import SWITCH, Draft
 from bevel_tui.network.wizard.questions import FieldGroup
 from bevel_tui.network.wizard.settings import Setting, describe_default, find_lock, list_settings
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import theme_style
@@ -90,8 +91,9 @@ class SettingsScreen(BaseScreen):
         Binding("ctrl+o", "jump", show=False, id="jump"),
     ]
 
-    def __init__(self, setup: Setup, *, simulated: bool = False) -> None:
+    def __init__(self, setup: Setup, *, simulated: bool = False, focus: YamlPath | None = None) -> None:
         super().__init__()
+        self._first_path = focus
         self.setup = setup
         self._beginning = setup.restart_count
         self._simulated = simulated or setup.is_simulated
@@ -127,6 +129,12 @@ class SettingsScreen(BaseScreen):
         self.header.network, self.header.simulated = self._network_name, self._simulated
         self.set_focus(self.table)
         self._draw()
+        self.call_after_refresh(self._select_first_setting)
+
+    def _select_first_setting(self) -> None:
+        for key, setting in self._settings.items():
+            if setting.field.path == self._first_path and self._is_listed(key):
+                self.table.move_cursor(row=self.table.get_row_index(key))
 
     def on_screen_resume(self) -> None:
         """Pick up changes made on other screens. After a deployment, the edited values become the new baseline."""
