@@ -111,6 +111,8 @@ async def write_backups(
     for backup in backups:
         _write_backup(network, backup, options, tell, warn)
         failures += _report_missing_objects(network, backup)
+    if options.volumes == "none":
+        _suggest_volumes(network, backups, failures, warn)
     recorded = await _record_backups(network, backups, options.kubeconfig, warn)
     others = [organization.name for organization in network.organizations if not organization.managed]
     if others:
@@ -122,9 +124,9 @@ async def write_backups(
 
 
 async def _record_backups(network: Network, backups: Sequence[Backup], kubeconfig: str | None, warn: Tell) -> list[str]:
-    from bevel_tui.operations.backup.record_backups import is_recordable, record_backups
+    from bevel_tui.operations.backup.record_backups import has_current_keys, record_backups
 
-    complete = [backup for backup in backups if is_recordable(network, backup)]
+    complete = [backup for backup in backups if has_current_keys(network, backup)]
     if complete and not await record_backups(network, complete, kubeconfig):
         warn("The backup was saved, but could not be recorded in the clusters, so the dashboard won't know about it.")
         return []
@@ -160,7 +162,7 @@ def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell
     from rich.filesize import decimal
 
     from bevel_tui.operations.backup.backup_file import file_stem, write_new_file
-    from bevel_tui.operations.backup.decide.completeness import describe_gaps, unsaved_volumes
+    from bevel_tui.operations.backup.decide.completeness import describe_gaps
 
     steps.publish_volumes(backup, options.folder)
     path = write_new_file(options.folder / f"{file_stem(backup)}.age", steps.seal_backup(backup, options.recipients))
@@ -171,7 +173,14 @@ def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell
         tell(f"{location}: volume {volume.name}{size}")
     for gap in describe_gaps(network, backup):
         warn(gap)
-    if options.volumes == "none" and unsaved_volumes(network, backup):
+
+
+def _suggest_volumes(network: Network, backups: Sequence[Backup], failures: Sequence[BevelError], warn: Tell) -> None:
+    """Suggest saving the volumes, unless a cluster is missing: stopping another voter could then halt the ledger."""
+    from bevel_tui.operations.backup.decide.completeness import unsaved_volumes
+
+    is_cluster_missing = any(failure.code == Code.CLUSTER_UNREACHABLE for failure in failures)
+    if not is_cluster_missing and any(unsaved_volumes(network, backup) for backup in backups):
         warn("To save volumes, add: --volumes copy")
 
 

@@ -475,7 +475,10 @@ def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
         working = list(drawing.links.values()).count("ok")
         if working:
             count = len(drawing.clusters) * (len(drawing.clusters) - 1)
-            captions.append(canvas.fit(("✓ ", "green"), (f"{working} of {count} links between clusters work", "dim")))
+            text = f"{working} of {count} links between clusters work"
+            untested = count - len(drawing.links)
+            text += f", {untested} untested" if untested > 0 else ""
+            captions.append(canvas.fit(("✓ " if working == count else "", "green"), (text, "dim")))
     if drawing.facts:
         captions.append(canvas.fit((" · ".join(drawing.facts), "dim")))
     return [((" " * ((canvas.width - measure(line)) // 2), ""), *line) for line in captions]

@@ -38,7 +38,7 @@ async def record_backups(network: Network, backups: Sequence[Backup], kubeconfig
     return any(await gather_all(map(annotate, {backup.cluster for backup in backups})))
 
 
-def is_recordable(network: Network, backup: Backup) -> bool:
+def has_current_keys(network: Network, backup: Backup) -> bool:
     """Return whether a backup has all keys of its organization, and comes from a cluster where the network runs."""
     records = read_saved_records(backup)
     if not records.inventory or records.successor is not None:

@@ -151,7 +151,7 @@ async def test_row_keys_show_yaml_state_and_logs(key, tab):
 async def test_a_host_name_has_logs_a_copy_and_an_action():
     played = Played(healthy())
     async with dashboard(played, (80, 24)) as (pilot, _):
-        await press(pilot, "2")
+        await press(pilot, "2", "enter", "down")
         host = pilot.app.focused.selected.host
         await press(pilot, "y", "enter", "l")
         assert pilot.app.clipboard == host and pilot.app.screen.subject.name.endswith(host.partition(".")[0])
