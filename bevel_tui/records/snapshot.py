@@ -440,7 +440,7 @@ class ProcessQueryResult:
     - `has_metrics`: whether the response was a metrics page that provides `requests`. None for other processes and in
       older snapshots.
     - `is_unreachable`: whether the API server could not connect to the pod's machine.
-    - `asked`: when a forwarded request ended, in seconds since the epoch. None in older snapshots.
+    - `asked`: when a forwarded request was sent, in seconds since the epoch. None in older snapshots.
     """
 
     network: str

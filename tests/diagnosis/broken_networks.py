@@ -157,7 +157,8 @@ class BrokenNetwork:
         outcome = connect(broken, parts)
         peer = self._peers[cluster]
         results = check_from_here(broken, peer, self._is_seen) if origin == "here" else [probe(origin, peer, outcome)]
-        dated = (one.model_copy(update={"checked_at": NOW - (3 if is_current else 120)}) for one in results)
+        age = 0 if is_current else self._chance.choice((11, 120))  # the logged errors are 10 seconds old
+        dated = (one.model_copy(update={"checked_at": NOW - age}) for one in results)
         self.snapshot = replace(self.snapshot, checks=(*self.snapshot.checks, *dated))
         if is_current and outcome == "ok":
             self.working.update(parts)

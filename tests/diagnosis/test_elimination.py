@@ -102,7 +102,7 @@ SUCCESS = replace(FAILURE, outcome="ok")
     ("difference", "suspect"),
     [
         ({"is_new": False}, "link"),
-        ({"age": 30.0}, "link"),
+        ({"age": 0.1}, "link"),
         ({"origin": "north"}, "link"),
         ({"origin": "east"}, "address"),
         ({"address": "192.0.2.2"}, "address"),
@@ -119,6 +119,12 @@ def test_a_different_connection_does_not_clear_a_suspect(difference, suspect):
 def test_mixed_results_are_intermittent_unless_the_failure_is_older():
     assert eliminate([FAILURE, SUCCESS])[0].is_intermittent
     assert eliminate([replace(FAILURE, age=30.0), SUCCESS]) == []
+
+
+@pytest.mark.parametrize(("age", "suspects"), [(0, {"link"}), (5, {"link", "address"}), (90, {"address"})])
+def test_an_address_that_has_just_worked_does_not_displace_the_links(age, suspects):
+    observations = [FAILURE, replace(FAILURE, origin="north"), replace(SUCCESS, origin="here", age=age)]
+    assert {"link", "address"}.intersection(eliminate(observations)[0].suspects) == suspects
 
 
 def test_a_logged_failure_is_only_ended_by_a_later_success():

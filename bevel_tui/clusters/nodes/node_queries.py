@@ -438,6 +438,7 @@ class _NodeQuerier:
     ) -> list[ProcessQueryResult]:
         """Have a node relay the reads, and return the responses."""
         node = state.node
+        asked = time.time()
         try:
             outcomes = await self._send_reads(state, relay, reads, seconds)
         except ApiError as error:
@@ -449,7 +450,7 @@ class _NodeQuerier:
             outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
         names = (self.network.name, node.organization, node.release, node.role)
         return [
-            ProcessQueryResult(*names, one.state, mask_text(one.detail), state.start, *read, asked=time.time())
+            ProcessQueryResult(*names, one.state, mask_text(one.detail), state.start, *read, asked=asked)
             for read, one in outcomes.items()
         ]
 

@@ -80,9 +80,14 @@ def advise_on_relay(fault: ConnectionFault) -> str:
     """Name the suspects of a lost query. The text ends by introducing ``bevel-tui check``."""
     sender, partner = fault.failure.organizations
     source, target = fault.failure.direction
+    if fault.is_intermittent and "program" in fault.suspects:
+        return (
+            f"A probe pod in {source} could just connect, so a peer is probably too slow to respond. Check the logs and "
+            f"load of the peers of {sender} and {partner}. To see whether the link has failed since, run:"
+        )
     if fault.is_intermittent:
         return (
-            f"A probe pod in {source} can connect, so the fault is intermittent or affects only the pods of {sender}'s "
+            f"A probe pod in {source} could connect, so the fault is new, intermittent, or affects only the pods of {sender}'s "
             "peers. Check their NetworkPolicies, and the firewalls of their machines. To repeat the test, run:"
         )
     if fault.suspects == ("program",):

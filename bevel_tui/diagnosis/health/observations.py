@@ -75,7 +75,8 @@ def _read_checks(snapshot: Snapshot, endpoints: Sequence[tuple[str, int]]) -> It
         if check.id == "cluster-path":
             yield from (replace(one, age=age) for one in _read_probe(check, endpoints))
         elif check.id in _CHECK_SIZES and check.vantage == HERE:
-            yield from (replace(one, age=age) for one in _read_check(check))
+            began = age + check.duration if check.checked_at else age
+            yield from (replace(one, age=age if one.outcome == "ok" else began) for one in _read_check(check))
         elif (outcome := read_outcome(check)) in LOOKUP_FAILURES:
             yield Observation("check", HERE, check.cluster, outcome, check.target, age=age, error=check.summary)
 
@@ -181,9 +182,8 @@ def list_recent_lines(cluster: ClusterSnapshot, namespace: str | None, pod: str)
 def _read_log(
     snapshot: Snapshot, network: NetworkFacts, state: NodeState, gateways: Mapping[str, str]
 ) -> Iterator[Observation]:
-    """Yield the latest failure of each connection to a public name or address in a node's recent log."""
+    """Yield the failed connections to the network's public names and addresses in a node's recent log."""
     cluster = snapshot.cluster(state.cluster)
-    seen = set()
     for line, age in list_recent_lines(cluster, state.node.namespace, state.pod) if cluster else ():
         lookup = _FAILED_LOOKUP.search(line)
         dial = FAILED_DIAL.search(line)
@@ -193,9 +193,6 @@ def _read_log(
         name = match["host"]
         port = 0 if lookup else int(match["port"])
         outcome = classify_connection_error(f"dial tcp {match[0]}" if dial else match[0])
-        if (name, port, outcome) in seen:
-            continue
-        seen.add((name, port, outcome))
         size = TransferSize.CONNECTION if outcome in UNCONNECTED else TransferSize.HANDSHAKE
         logged = Observation("log", state.cluster, "", outcome, port=port, size=size, age=age, error=match[0])
         if name in gateways:

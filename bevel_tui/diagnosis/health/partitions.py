@@ -15,13 +15,13 @@ from bevel_tui.diagnosis.health.packet_loss import is_only_lossy
 from bevel_tui.diagnosis.health.peer_counts import list_lost_contacts
 from bevel_tui.diagnosis.object_fields import list_stopped_name_servers
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
-from bevel_tui.reachability.trace.elimination import HERE, Observation
+from bevel_tui.reachability.trace.elimination import HERE, Observation, eliminate
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.trace import LOOKUP_FAILURES
 
-#: An older connection may have arrived before the nodes lost contact, which they take about half a minute to notice.
-_MAX_AGE_SECONDS = 30.0
+#: Nodes take about this long to notice that a connection is lost.
+_DETECTION_SECONDS = 30.0
 
 
 def add_cuts(snapshot: Snapshot, shape: LedgerShape, health: Health, observations: Sequence[Observation]) -> Health:
@@ -37,7 +37,7 @@ def add_cuts(snapshot: Snapshot, shape: LedgerShape, health: Health, observation
     without_dns.update(source for source, _ in unresolved)
     witnesses = _list_witnesses(health, {source for source, _ in failed | unresolved})
     apart = list_lost_contacts(shape, health, witnesses)
-    lost = apart - _list_working_links(health, observations)
+    lost = apart - _list_cleared_links(health, observations, apart)
     affected = set() if is_only_lossy(health) else _list_affected_directions(health, observations)
     cuts = lost | {(source, target) for source, target in affected & (failed | unresolved) if source != target}
     senders = {source for source, _ in lost | affected}
@@ -66,11 +66,19 @@ def _list_witnesses(health: Health, failing_clusters: set[str]) -> list[NodeStat
     return [state for state in health.nodes if state not in faulty]
 
 
-def _list_working_links(health: Health, observations: Sequence[Observation]) -> set[Direction]:
-    """Return the directions in which new connections arrive. A certificate must have arrived to be rejected."""
-    current = (one for one in observations if one.is_new and one.age <= _MAX_AGE_SECONDS)
-    arrived = {one.direction for one in current if one.outcome in ("ok", "certificate")}
-    arrived.update(one.direction for one in observations if (one.source, one.outcome) == ("relay", "certificate"))
+def _list_cleared_links(health: Health, observations: Sequence[Observation], apart: set[Direction]) -> set[Direction]:
+    """Return the directions in which elimination rules out the link as the reason for lost peers.
+
+    Lost peers are tested separately, because they have no error that could support a suspect of another failure.
+    """
+    losses = [Observation("peers", *pair, "closed", age=_DETECTION_SECONDS) for pair in apart]
+    successes = [one for one in observations if one.outcome == "ok"]
+    for rejected in (one for one in observations if one.outcome == "certificate"):  # it has crossed the link
+        successes.append(
+            Observation(rejected.source, *rejected.direction, "ok", age=rejected.age, narrowed_to=("link",))
+        )
+    remaining = (fault for loss in losses for fault in eliminate([loss, *successes]))
+    arrived = apart - {fault.failure.direction for fault in remaining if "link" in fault.suspects}
     faults = (fault for fault in health.faults if fault.is_between_clusters or "dns" in fault.suspects)
     failing = {fault.failure.direction for fault in faults}
     # Nodes use a connection in both directions, whichever of them opened it.

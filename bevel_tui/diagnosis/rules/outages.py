@@ -395,7 +395,8 @@ def _advise_on_partition(nodes: Sequence[NodeState], outcomes: set[HopOutcome]) 
     unseen = sorted({state.node.organization for state in nodes if state.state == "unseen"})
     if unseen:
         remedy += f" Ask the operators of {', '.join(unseen)} whether their nodes are running."
-    return f"{remedy} {_SUGGEST_CHECK}"
+    test = _SUGGEST_CHECK if outcomes else "To tell the link from the nodes with new connections from pods, run:"
+    return f"{remedy} {test}"
 
 
 def _report_stuck_pools(network: NetworkFacts, health: Health) -> FindingDraft:

@@ -15,7 +15,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.trace import LOOKUP_FAILURES, UNCONNECTED, HopKind, HopOutcome, Suspect
 
 HERE = "here"
-#: The tests of one round run one after another, and count as simultaneous if they are at most this many seconds apart.
+#: Different results of the same connection count as mixed if they are at most this many seconds apart.
 ROUND_SECONDS = 20.0
 _FRONT: tuple[Suspect, ...] = ("address", "node-port", "gateway")
 _BACKEND: tuple[Suspect, ...] = ("service", "pod")
@@ -45,7 +45,7 @@ class Observation:
     address: str = ""
     port: int = 0
     size: TransferSize = TransferSize.CONNECTION
-    #: seconds before the snapshot, or 0 if the time was not recorded
+    #: how many seconds before the snapshot a failed attempt began or a successful one ended; 0 if that is unknown
     age: float = 0.0
     #: False if the connection may have been opened before the fault, which a firewall or load balancer would leave open
     is_new: bool = True
@@ -70,11 +70,13 @@ class ConnectionFault:
 
     failure: Observation
     suspects: tuple[Suspect, ...]
+    #: whether a new connection passed the same link in the same round, which clears nothing if it came first
+    has_link_worked: bool = False
 
     @property
     def is_intermittent(self) -> bool:
-        """Whether every suspect has also been seen working."""
-        return not self.suspects
+        """Whether the results are mixed, because every suspect, or a link that is one, has also been seen working."""
+        return not self.suspects or (self.has_link_worked and "link" in self.suspects)
 
     @property
     def is_local(self) -> bool:
@@ -85,7 +87,7 @@ class ConnectionFault:
     def is_between_clusters(self) -> bool:
         """Whether a connection failed on its way from one cluster to another. A slow response does not show that."""
         failure = self.failure
-        if failure.origin in (HERE, failure.cluster) or "link" not in self.suspects:
+        if failure.origin in (HERE, failure.cluster) or "link" not in self.suspects or self.is_intermittent:
             return False
         if failure.outcome in UNCONNECTED:
             return True
@@ -115,9 +117,14 @@ def eliminate(observations: Sequence[Observation]) -> list[ConnectionFault]:
             explained.setdefault(candidate, set()).add((*failure.direction, failure.entry))
     faults = []
     for failure, candidates in possible.items():
-        most = max((len(explained[one]) for one in candidates), default=0)
-        suspects = dict.fromkeys(one[0] for one in candidates if len(explained[one]) == most)
-        faults.append(ConnectionFault(failure, tuple(suspects)))
+        recent = [success for success in successes if _is_current(success, failure)]
+        # What has only just worked remains a suspect, but cannot displace one that has not.
+        untested = [one for one in candidates if not any(_is_cleared(one, failure, success) for success in recent)]
+        most = max((len(explained[one]) for one in untested or candidates), default=0)
+        suspects = dict.fromkeys(one[0] for one in candidates if len(explained[one]) >= most)
+        link: _Candidate = ("link", _identify("link", failure))
+        has_link_worked = any(_is_cleared(link, failure, success) for success in recent)
+        faults.append(ConnectionFault(failure, tuple(suspects), has_link_worked))
     return faults
 
 
@@ -177,7 +184,7 @@ def _identify(suspect: Suspect, failure: Observation) -> frozenset[str]:
 def _list_uncleared(
     candidates: Sequence[_Candidate], failure: Observation, successes: Iterable[Observation]
 ) -> list[_Candidate]:
-    current = [success for success in successes if _is_current(success, failure)]
+    current = [success for success in successes if success.age <= failure.age]
     return [one for one in candidates if not any(_is_cleared(one, failure, success) for success in current)]
 
 
