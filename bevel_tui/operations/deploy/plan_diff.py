@@ -26,6 +26,7 @@ from bevel_tui.operations.deploy.deployment_readers import list_deployment_reade
 from bevel_tui.operations.deploy.propose import list_used_clusters, make_command, propose
 from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
 from bevel_tui.plan.change_list.downtime import avoids_downtime
+from bevel_tui.plan.change_list.preset_rows import list_secret_values
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.decide import loss_gate
@@ -100,7 +101,9 @@ async def release_differences(
     installed_values = _mask_unplanned(
         release_data.part("config").json, [tools.secrets.fill(wanted_values), previous_values]
     )
-    differences = value_differences(installed_values, wanted_values, tools.secrets)
+    facts = proposal.former_state
+    hidden = set(list_secret_values([proposal.network, *((facts.deployed, facts.applied) if facts else ())]))
+    differences = value_differences(installed_values, wanted_values, tools.secrets, hidden=hidden)
     differing_values = [value for value in differences if not any(part in value.path for part in _OPAQUE_VALUES)]
     version = release_data.text("chart", "metadata", "version")
     wanted_version = decision.located.version if decision.located is not None else step.chart_version
@@ -122,11 +125,12 @@ def _mask_unplanned(installed: object, planned: object) -> object:
 
 
 def value_differences(
-    observed: object, wanted: object, secrets: Secrets | None = None, path: str = ""
+    observed: object, wanted: object, secrets: Secrets | None = None, path: str = "", *, hidden: Collection[str] = ()
 ) -> Iterator[Difference]:
     """Yield the differences between two nested sets of values.
 
     A planned value that has to be looked up in a cluster, such as a gateway address, never counts as a difference.
+    The values in `hidden` are masked under any key.
     """
     if isinstance(wanted, ClusterFact | ObjectValue):
         return
@@ -139,9 +143,10 @@ def value_differences(
     children = _pair_children(observed, wanted, path)
     if children:
         for child_path, observed_child, wanted_child in children:
-            yield from value_differences(observed_child, wanted_child, secrets, child_path)
+            yield from value_differences(observed_child, wanted_child, secrets, child_path, hidden=hidden)
     elif observed != wanted and not (observed in _EMPTY and wanted in _EMPTY):
         key = path.rpartition(".")[2]
+        observed, wanted = map_leaves([observed, wanted], lambda leaf: MASK if leaf and str(leaf) in hidden else leaf)
         yield Difference(
             path, *cut_to_difference(_masked_text(observed, key), _masked_text(wanted, key), _MAX_STORED_CHARS)
         )

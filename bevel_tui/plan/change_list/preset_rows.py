@@ -17,7 +17,7 @@ from bevel_tui.plan.masked_json import MASK, is_secret_key
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.fields import SecretRef
-from bevel_tui.records.masking.harmless_values import is_harmless
+from bevel_tui.records.masking.harmless_values import is_harmless, is_secret_field
 from bevel_tui.records.masking.redaction import mask_text
 from bevel_tui.records.text.differing_parts import cut_to_difference
 
@@ -25,7 +25,7 @@ _UNSET = "not set"
 _MAX_VALUE_CHARS = 60
 #: Users can put anything in these fields, and rows end up in reports, so only values of a harmless format are shown.
 _FREE_FIELDS = frozenset({"annotations", "args", "env", "gateway_annotations", "parameters", "values"})
-_ABBREVIATIONS = frozenset({"ca", "cenm", "cli", "cpu", "dns", "evm", "id", "ip", "ipfs", "msp", "p2p", "rpc", "ttl"})
+_ABBREVIATIONS = frozenset({"ca", "cli", "cpu", "dns", "evm", "id", "ip", "ipfs", "msp", "p2p", "rpc", "ttl"})
 
 
 class PresetEdit(NamedTuple):
@@ -64,6 +64,22 @@ def list_ledger_entries(network: Network) -> Iterator[ChangeRow]:
         for entry in value if isinstance(value, tuple) else ():
             if hasattr(entry, "name"):
                 yield ChangeRow(sign="+", subject=_name_entry(key, entry))
+
+
+def list_secret_values(tree: object, keys: Sequence[str] = ()) -> Iterator[str]:
+    """Yield the values in a preset's free-form fields whose names suggest a secret, such as a variable ``DB_PASS``."""
+    if isinstance(tree, BaseModel) and not isinstance(tree, SecretRef):
+        for name, value in tree:
+            yield from list_secret_values(value, [name])
+    elif isinstance(tree, Mapping):
+        for name, value in tree.items():
+            key = tree.get("name", name) if name == "value" else name
+            yield from list_secret_values(value, [*keys, str(key)])
+    elif isinstance(tree, list | tuple):
+        for item in tree:
+            yield from list_secret_values(item, keys)
+    elif not _FREE_FIELDS.isdisjoint(keys) and is_secret_field(keys) and str(tree).lower() not in ("true", "false"):
+        yield str(tree)
 
 
 def _describe_field(network: Network, field: ChangedField) -> list[ChangeRow]:
