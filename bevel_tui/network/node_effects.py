@@ -57,12 +57,16 @@ class NodeChange:
 
 
 def list_node_effects(
-    nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]] = (), *, joins_chain: bool = False
+    nodes: Sequence[NodeChange],
+    lanes: Sequence[Collection[str]] = (),
+    *,
+    joins_chain: bool = False,
+    established: Collection[str] = (),
 ) -> Iterator[Effect]:
     """Yield one effect for each action and role, followed by one for each version change.
 
     Each lane in `lanes` contains the step IDs of nodes that restart one at a time. A node that is not in any lane does
-    not wait for other nodes.
+    not wait for other nodes. `established` has the step IDs of the nodes that have run before.
     """
     groups: dict[tuple[NodeAction, str], list[NodeChange]] = {}
     changed = (node for node in nodes if node.action != "keep")
@@ -71,6 +75,9 @@ def list_node_effects(
     for (action, role), group in groups.items():
         sentence = f"{format_nodes(group)} {_describe_action(action, group, lanes)}"
         result = f"{format_nodes(group)} {_choose_verb(action, group, *_PAST_VERBS[action])}"
+        if action == "add" and all(node.step in established for node in group):
+            sentence = f"the run reinstalls {format_nodes(group)}"
+            result = f"reinstalled {format_nodes(group)}"
         yield replace(
             make_effect(f"nodes-{action.removeprefix('may-')}", role, sentence, result=result),
             objects=tuple(workload for node in group for workload in node.workloads),

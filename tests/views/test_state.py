@@ -16,6 +16,7 @@ from bevel_tui.cli.output.live import frame
 from bevel_tui.cli.output.summary import write
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events as ev
+from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.state import RunView
@@ -128,11 +129,13 @@ STEPS = st.builds(
 OUTCOMES = st.sampled_from(["ok", "unchanged", "failed", "timed-out", "skipped", "cancelled"])
 ENDS = st.sampled_from(["ok", "failed", "unusable", "timed-out", "unreachable", "interrupted"])
 COMMON = {"time": TIMES}
+ROWS = st.builds(ChangeRow, sign=st.sampled_from("+~-"), subject=TEXTS, new=TEXTS, steps=st.tuples(IDS))
 EVENTS = st.one_of(
     st.builds(
         ev.RunStarted, network=TEXTS, plan=TEXTS, platform=TEXTS, clusters=st.lists(NAMES, max_size=3).map(tuple),
         simulated=st.lists(NAMES, max_size=2).map(tuple), steps=st.lists(STEPS, max_size=4).map(tuple), **COMMON,
     ),
+    st.builds(ev.ChangesPlanned, rows=st.lists(ROWS, max_size=3).map(tuple), **COMMON),
     st.builds(ev.StepStarted, step=IDS, kind=TEXTS, cluster=NAMES, release=st.none() | TEXTS, **COMMON),
     st.builds(
         ev.StepWaiting, step=IDS, cluster=NAMES, waiting_for=st.lists(TEXTS, max_size=2).map(tuple), **COMMON

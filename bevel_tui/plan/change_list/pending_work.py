@@ -20,6 +20,8 @@ class PendingWork:
     def __init__(self, proposal: Proposal) -> None:
         self.proposal = proposal
         self.rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removed}
+        #: installing one of these steps brings back something that was stopped or lost
+        self.established_ids = proposal.list_established_ids()
         steps = (*filter(self._is_pending, proposal.plan.steps), *proposal.removed)
         self.steps = {step.id: step for step in steps}
         self.nodes = {(PREFIX if node.action == "remove" else "") + node.step: node for node in proposal.nodes}

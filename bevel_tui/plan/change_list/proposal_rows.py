@@ -128,7 +128,10 @@ def _describe_organization(
     elif roles:
         detail += f": {', '.join(count_nodes(count, role) for role, count in roles.items())}"
     data = _find_data_outcome(work, step_ids)
-    return ChangeRow(sign=sign, subject=f"organization {name}", detail=detail, data=data, steps=step_ids)
+    subject = f"organization {name}"
+    if not work.established_ids.isdisjoint(step_ids):
+        return ChangeRow(sign="~", subject=subject, detail=f"reinstall {detail}", data=data, steps=step_ids)
+    return ChangeRow(sign=sign, subject=subject, detail=detail, data=data, steps=step_ids)
 
 
 # ---------------------------------------------------------------- edits of the preset
@@ -217,6 +220,8 @@ def _describe_step(work: PendingWork, step: Step) -> ChangeRow:
     if step.id.startswith(PREFIX):
         return ChangeRow(sign="-", subject=subject, detail=place, data=data, steps=step_ids)
     decision = work.proposal.decisions.get(step.id, NOTHING)
+    if decision.action in ("create", "install") and step.id in work.established_ids:
+        return ChangeRow(sign="~", subject=subject, detail=f"reinstall {place}", data=data, steps=step_ids)
     if decision.action in ("create", "install") or step.id in work.rebuilt_ids:
         return ChangeRow(sign="+", subject=subject, detail=place, data=data, steps=step_ids)
     if step.id in work.proposal.repairs:

@@ -14,7 +14,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.decision import Decision, ReturningNodes
 from bevel_tui.plan.decide.gate_table import Refusal
-from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, list_added_steps
+from bevel_tui.plan.decide.obsolete_releases import PREFIX, RemovalSteps, list_added_steps
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState
@@ -230,6 +230,13 @@ class Proposal:
     def error(self) -> BevelError | None:
         """An error that explains why the command is refused, or None if it may be executed."""
         return self.conflict or loss_gate.make_error(self.refusals) or self.rejection
+
+    def list_established_ids(self) -> set[str]:
+        """Return the IDs of the steps that a complete deployment has carried out, except those that are removed now."""
+        facts = self.former_state
+        if facts is None or not (facts.is_complete or facts.completed):
+            return set()
+        return {step.id for step in self.former_steps} - {step.id.removeprefix(PREFIX) for step in self.removals.steps}
 
     def namespace_of(self, organization: Organization) -> ObservedNamespace:
         """Return the observed contents of an organization's namespace."""

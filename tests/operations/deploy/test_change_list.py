@@ -66,6 +66,7 @@ async def test_a_failed_upgrade_is_not_claimed_and_can_be_taken_back(deployed):
 async def test_a_stopped_network_resumes_with_its_data(deployed):
     assert [event async for event in api.destroy(deployed.network, deployed.options)][-1].outcome == "ok"
     rows = await deploy_as_previewed(deployed.network, deployed.options)
+    assert {row.sign for row, _ in rows} == {"~"}
     assert [row.subject for row, _ in rows if row.data == "reused"] == [
         "organization supplychain",
         "organization carrier",

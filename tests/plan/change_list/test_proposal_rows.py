@@ -10,7 +10,9 @@ from bevel_tui import api
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import RecordedState
 from bevel_tui.network.node_effects import NodeChange
+from bevel_tui.operations.deploy.plan_diff import value_differences
 from bevel_tui.plan.build import build
+from bevel_tui.plan.change_list.preset_rows import list_secret_values
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.lost_redundancy import warn_about_critical_clusters
@@ -20,6 +22,7 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.plan.unapplied_changes import has_changed
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.pods import Pods
 
 #: only the presence of a Helm revision matters here
 REVISIONS = (object(),)
@@ -79,6 +82,26 @@ def test_an_edit_that_makes_a_cluster_critical_gets_a_warning():
     assert [effect.subject for effect in warn_about_critical_clusters(proposal)] == [last.cluster]
     assert [row.sign for row in list_change_rows(proposal)] == ["+", "+"]
     assert warn_about_critical_clusters(replace(proposal, network=add_label(network))) == []
+
+
+def test_an_organization_that_returns_is_not_called_added():
+    network = resolve_defaults(api.load("besu-haproxy"))
+    empty = propose_change(None, network)
+    proposal = replace(propose_change(network, network), decisions=empty.decisions, nodes=empty.nodes)
+    rows = list_change_rows(proposal)
+    assert {row.sign for row in rows} == {"~"}
+    assert rows[1].detail == "reinstall in west: 1 member node"
+
+
+def test_helm_values_hide_variables_that_are_named_like_secrets():
+    network = resolve_defaults(api.load("fabric-one-cluster"))
+    pods = Pods.model_validate(
+        {"roles": {"peer": {"env": {"DB_PASS": "sesame1", "HSM_PIN": "sesame2", "MODE": "fast"}}}}
+    )
+    edited = network.model_copy(update={"pods": pods})
+    old, new = ({step.id: step.values for step in select_releases(build(each).steps)} for each in (network, edited))
+    text = repr(list(value_differences(old, new, hidden=set(list_secret_values(edited)))))
+    assert ("sesame" in text, "DB_PASS" in text, "fast" in text) == (False, True, True)
 
 
 def test_a_repair_is_listed_with_or_without_edits():

@@ -259,7 +259,7 @@ def _is_open_to_all(peers: tuple[JsonView, ...]) -> bool:
 
 def _list_gaining_peers(rule: JsonView, old_rules: tuple[JsonView, ...], peers: str) -> Iterator[JsonView | None]:
     """Yield the peers for which `rule` allows a port that the old rules do not. None stands for all peers."""
-    single_peers = [part for peer in rule.parts(peers) for part in split_by_namespace(peer)]
+    single_peers: list[JsonView | None] = [part for peer in rule.parts(peers) for part in split_by_namespace(peer)]
     for peer in single_peers or [None]:
         own_rules = [old for old in old_rules if _has_peer(old.parts(peers), peer)]
         for port in rule.parts("ports") or [None]:

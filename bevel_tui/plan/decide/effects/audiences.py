@@ -8,6 +8,7 @@ from bevel_tui.records.objects import JsonView, KubeObject, KubeService, Object
 from bevel_tui.records.text.enumerations import join_names
 
 ANY_POD = "any pod in the cluster"
+GATEWAY_CLIENTS = "anyone who can reach the gateway"
 _NAMESPACE_NAME = "kubernetes.io/metadata.name"
 
 
@@ -19,7 +20,7 @@ def name_audience(kind: str, manifest: Object | None) -> str:
         targets = [peer for rule in spec.parts("egress") for peer in rule.parts("to") or [None]]
         return name_peers([*sources, *targets])
     if kind != "Service":
-        return "anyone who can reach the gateway"
+        return GATEWAY_CLIENTS
     if KubeService(manifest).type != "LoadBalancer" or spec.flag("externalIPs"):
         return "anyone who can reach the Kubernetes nodes"
     ranges = spec.texts("loadBalancerSourceRanges")

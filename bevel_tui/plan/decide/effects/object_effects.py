@@ -9,11 +9,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from bevel_tui.network.node_effects import NodeChange, format_nodes
 from bevel_tui.plan.decide.effects.access_rules import compare_access
-from bevel_tui.plan.decide.effects.audiences import name_audience
+from bevel_tui.plan.decide.effects.audiences import GATEWAY_CLIENTS, name_audience
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, list_lost_fields, replaces_pods
 from bevel_tui.plan.decide.steps.manual_changes import describe_lost
 from bevel_tui.records.effects import Announced, Effect, make_effect
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.kubernetes.changed_objects import name_object, record_changes
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ChangedObject
@@ -67,16 +69,32 @@ _DELETION_LOST = _Outcome(
 )
 
 
-def list_object_effects(changes: Sequence[ObjectChange]) -> list[Effect]:
+def list_object_effects(changes: Sequence[ObjectChange], nodes: Sequence[NodeChange] = ()) -> list[Effect]:
     """Return all effects of the changes except restarts. Objects with the same outcome are grouped into one effect."""
     deleted_namespaces = {(each.cluster, each.ref.name) for each in changes if each.ref.kind == "Namespace"}
     listed = [each for each in changes if (each.cluster, each.ref.namespace) not in deleted_namespaces]
-    effects = _group_outcomes((change, outcome) for change in listed for outcome in _classify(change))
+    added = {node.step: node for node in nodes if node.action == "add"}
+    routes = [each for each in listed if each.step_id in added and _is_new_route(each)]
+    others = [each for each in listed if each not in routes]
+    effects = _group_outcomes((change, outcome) for change in others for outcome in _classify(change))
+    if routes:
+        effects.append(_describe_node_routes(routes, {added[each.step_id] for each in routes}))
     for change in listed:
         lost = find_lost_change(change)
         if lost is not None:
             effects += describe_lost(change.cluster, lost, is_certain=change.is_certain)
     return effects
+
+
+def _is_new_route(change: ObjectChange) -> bool:
+    is_new = change.before is None and change.installed is None and change.after is not None
+    return is_new and change.ref.kind in ROUTE_KINDS and not change.gap
+
+
+def _describe_node_routes(routes: Sequence[ObjectChange], nodes: Iterable[NodeChange]) -> Effect:
+    """Describe the routes of new nodes by naming the nodes."""
+    sentence = f"{GATEWAY_CLIENTS} can also connect to {format_nodes(nodes)}"
+    return _describe_group(_Outcome("access-widens", "note", sentence), routes)
 
 
 def list_restart_effects(changes: Iterable[ObjectChange], gateway_ids: set[str]) -> list[Effect]:
