@@ -83,16 +83,21 @@ def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange], nodes
     """Return the effects of the changes on nodes and other objects, including any ledger pauses that they cause."""
     recorded_state = proposal.former_state
     restarting = {node.step for node in nodes if node.action in ("restart", "may-restart")}
+    forgetful = proposal.returning.forgetful
+    absent = [step.id for step in forgetful.returning] if forgetful else []
     node_workloads = {workload for node in nodes for workload in node.workloads}
     gateway_ids = {step.id for step in select_releases(proposal.plan.steps) if _is_gateway(proposal, step)}
     return [
         *list_node_effects(
-            nodes, _list_lanes(proposal) if restarting else (), joins_chain=proposal.network.platform.joins_chain
+            nodes,
+            _list_lanes(proposal) if restarting else (),
+            joins_chain=proposal.network.platform.joins_chain,
+            established=proposal.list_established_ids(),
         ),
-        *list_pauses(recorded_state.deployed if recorded_state else proposal.network, restarting),
+        *list_pauses(recorded_state.deployed if recorded_state else proposal.network, restarting, absent),
         *_list_timer_resets(proposal, nodes),
         *list_restart_effects((change for change in changes if change.place not in node_workloads), gateway_ids),
-        *list_object_effects(changes),
+        *list_object_effects(changes, nodes),
         *_list_corrections(proposal),
     ]
 
