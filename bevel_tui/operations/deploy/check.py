@@ -15,7 +15,6 @@ from bevel_tui.operations.deploy.probe.check_step import CheckSettings, check_un
 from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health
 from bevel_tui.operations.deploy.propose import list_failed_checks, make_partial_proposal
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
-from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.platforms.registry import platform
@@ -60,7 +59,7 @@ async def check_network(run: Run) -> bool:
             if not step.managed:
                 return await check_unmanaged_cluster(reach, any_access, step, run.emit)
             if own_access is None:
-                return await _check_unreadable_cluster(run, reach, access, step, cluster_errors[step.cluster])
+                return await _check_unreadable_cluster(run, settings, access, step, cluster_errors[step.cluster])
             result = await run_checks(settings, access, step)
             return _report_refusals(run, step, refusals) or result
 
@@ -84,7 +83,7 @@ def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> 
 
 
 async def _check_unreadable_cluster(
-    run: Run, reach: Reachability, managed_access: ConnectedCluster, step: CheckStep, error: BevelError
+    run: Run, settings: CheckSettings, managed_access: ConnectedCluster, step: CheckStep, error: BevelError
 ) -> Result:
     """Report that a managed cluster cannot be read, and check it from the outside instead. Raises ApiError."""
     result = CheckResult(
@@ -98,7 +97,8 @@ async def _check_unreadable_cluster(
         evidence=error.details,
     ).with_advice(error.remedy, kubectl(None, "version").for_context(run.network.cluster(step.cluster).context))
     run.emit(CheckDone(step=step.id, result=result))
-    await check_unmanaged_cluster(reach, managed_access, step, run.emit)
+    settings.rounds.add_result(result)
+    await check_unmanaged_cluster(settings.reach, managed_access, step, run.emit)
     return Result.failed(error.message, error.remedy)
 
 
