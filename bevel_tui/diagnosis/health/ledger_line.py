@@ -9,8 +9,10 @@ from __future__ import annotations
 
 from bevel_tui.diagnosis.health import joined_chain
 from bevel_tui.diagnosis.health.evaluate import WORKS, evaluate_health
+from bevel_tui.diagnosis.health.lost_clusters import list_failing_clusters
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.request_errors import CHECK_CHAINCODE
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
@@ -43,7 +45,7 @@ def _build_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
         facts["joined"] = "syncing" if health.is_only_syncing else "yes"
     if health.note:
         facts["note"] = health.note
-    if health.answer == "unknown" and health.has_certain_fault:
+    if health.answer == "unknown" and _has_certain_fault(snapshot, network, health):
         facts["impaired"] = "yes"
     summary = "; ".join(filter(None, (_build_summary(health, total), health.note)))
     line = total.model_copy(update={"summary": summary, "facts": facts})
@@ -55,6 +57,11 @@ def _build_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     if line.status == "ok" and health.reason:
         return line.model_copy(update={"status": "warning", "code": _CODE})
     return line
+
+
+def _has_certain_fault(snapshot: Snapshot, network: NetworkFacts, health: Health) -> bool:
+    shape = read_shape(network.document)
+    return health.has_certain_fault or bool(shape and list_failing_clusters(snapshot, shape, health))
 
 
 def _find_total(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:

@@ -20,10 +20,12 @@ _CUT_OFF = "cluster {} is not responding, and the other nodes have lost contact 
 
 def name_lost_cluster(snapshot: Snapshot, shape: LedgerShape, health: Health) -> Health:
     """Return `health` with a reason that names the missing cluster, if that cluster accounts for every fault."""
-    silent = {cluster.cluster for cluster in snapshot.clusters if cluster.access.state == "unreachable"}
-    silent |= {check.cluster for check in snapshot.checks if check.code == "cluster-cluster-unreachable"}
+    silent = _list_silent_clusters(snapshot)
     if health.is_consensus_down:
         return _name_lost_voters(shape, health, silent)
+    failing = list_failing_clusters(snapshot, shape, health)
+    if health.answer == "unknown" and len(failing) == 1:
+        return replace(health, reason=f"cluster {failing[0]} is not responding, and {health.reason}")
     if health.answer != "yes":
         return health
     missing = {
@@ -40,6 +42,21 @@ def name_lost_cluster(snapshot: Snapshot, shape: LedgerShape, health: Health) ->
     if is_cut_off(shape, health, cluster):
         return replace(health, reason=_CUT_OFF.format(cluster))
     return replace(health, reason=f"cluster {cluster}'s API server is not responding, so its nodes cannot be checked")
+
+
+def list_failing_clusters(snapshot: Snapshot, shape: LedgerShape, health: Health) -> list[str]:
+    """Return the clusters with a silent API server and at least one node that the other nodes miss.
+
+    In the first seconds of a loss, only a forwarded read shows it, because peer counts and Raft have not noticed yet.
+    """
+    silent = _list_silent_clusters(snapshot)
+    nodes = (state for state in health.nodes if state.cluster in silent)
+    return sorted({state.cluster for state in nodes if is_missed(shape, state, health.nodes, counts_halt=False)})
+
+
+def _list_silent_clusters(snapshot: Snapshot) -> set[str]:
+    silent = {cluster.cluster for cluster in snapshot.clusters if cluster.access.state == "unreachable"}
+    return silent | {check.cluster for check in snapshot.checks if check.code == "cluster-cluster-unreachable"}
 
 
 def is_cut_off(shape: LedgerShape, health: Health, cluster: str) -> bool:
