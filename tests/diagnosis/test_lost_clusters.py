@@ -1,0 +1,42 @@
+"""A silent API server only means a lost cluster if the other nodes miss that cluster too."""
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.records.snapshot import Access, ProcessQueryResult
+from bevel_tui.views.network_state import evaluate_networks
+from tests.diagnosis.ledger_snapshots import BESU, TWO, besu_pages, describe, each, fabric_pages, take
+
+
+def read_without_west(snapshot):
+    clusters = (
+        replace(one, access=Access("unreachable", "")) if one.cluster == "west" else one for one in snapshot.clusters
+    )
+    snapshot = replace(snapshot, clusters=tuple(clusters))
+    diagnosis = diagnose(snapshot)
+    (state,) = evaluate_networks(snapshot, diagnosis).values()
+    return state, next(finding for finding in diagnosis.findings if finding.code == "API-DOWN")
+
+
+@pytest.mark.parametrize(("peers", "is_cut_off"), [(5, False), (2, True)])
+def test_a_halted_chain_alone_does_not_show_that_a_cluster_is_cut_off(peers, is_cut_off):
+    state, finding = read_without_west(take(describe(*BESU), besu_pages(each(peers, peers), each(300, 300))))
+    assert state.name == "down"
+    assert (
+        state.reason == "cluster west is not responding, and the other nodes have lost contact with it"
+    ) == is_cut_off
+    assert ("bevel-tui restore" in finding.remedy) == is_cut_off
+
+
+@pytest.mark.parametrize(("read", "expected"), [("silent", "degraded"), ("unasked", "unknown")])
+def test_a_lost_read_shows_the_fault_before_the_peer_counts_do(read, expected):
+    snapshot = take(describe(*TWO, ("shop", "east", 0, 1)), fabric_pages(each(3, 3), each(3)))
+    answer = ProcessQueryResult(snapshot.networks[0].name, "maker", "peer0", "peer", read, "", "None/0", "carrier")
+    unconfirmed = [
+        replace(answer, state="unasked", organization=sender, partner=partner)
+        for sender, partner in (("maker", "shop"), ("shop", "maker"), ("shop", "carrier"))
+    ]
+    state, _ = read_without_west(replace(snapshot, answers=(*snapshot.answers, answer, *unconfirmed)))
+    assert (state.name, state.sentence) == (expected, "Ledger might not accept transactions")
