@@ -158,9 +158,18 @@ def draw_reachability_summary(rows_by_origin: RowsByOrigin, canvas: Canvas) -> l
     return draw_headline(canvas, *summarize_reachability(rows_by_origin))
 
 
-def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas) -> Span:
+def evaluate_origins(rows_by_origin: RowsByOrigin) -> dict[str, str]:
+    """Return each origin's state. One that has no result for a cluster where another origin failed is partly tested."""
+    failing = {row.cluster for rows in rows_by_origin.values() for row in rows if row.state == "failed"}
+    states = {}
+    for origin, rows in rows_by_origin.items():
+        state = evaluate_origin(rows)
+        states[origin] = "unknown" if state == "ok" and failing - {row.cluster for row in rows} else state
+    return states
+
+
+def draw_origin(origin: str, state: str, canvas: Canvas) -> Span:
     """Draw an origin's state symbol and name."""
-    state = evaluate_origin(rows)
     state = _SHOWN_AS.get(state, state)
     return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}", style(state))
 

@@ -4,6 +4,7 @@ import pytest
 
 from bevel_tui.views.host_matrix import MatrixColumns, evaluate_cell, explain_cell, group_rows, join_origins
 from bevel_tui.views.host_rows import HERE, HostRow
+from bevel_tui.views.host_table import evaluate_origins
 from bevel_tui.views.state_labels import strip_styles
 from bevel_tui.views.text_width import Canvas, measure
 
@@ -29,6 +30,12 @@ def test_a_hostname_that_did_not_pass_everywhere_leaves_its_group(state, shown):
     results = make_results(["a", "b"])
     results["b"][:1] = [HostRow("a", "n0.a.test", state, "", (state,) * 4)] if state else []
     assert tabulate(results)[:2] == [("n0.a.test", 1, ["ok", "ok", shown]), ("*.a.test", 4, ["ok"] * 3)]
+
+
+def test_an_origin_that_did_not_test_the_failing_cluster_is_partly_tested():
+    results = make_results(["a"])
+    results[HERE].append(HostRow("b", "n0.b.test", "failed", "", ("failed",) * 4))
+    assert evaluate_origins(results) == {HERE: "failed", "a": "unknown"}
 
 
 def test_an_origin_without_results_has_no_ticks():

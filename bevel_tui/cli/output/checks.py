@@ -105,24 +105,24 @@ def _print_problems(printer: TextStream, problems: Sequence[Problem], canvas: Ca
 def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list[Line]:
     if not any(row.host for rows in rows_by_origin.values() for row in rows):
         return []
-    states = {origin: host_table.evaluate_origin(rows) for origin, rows in rows_by_origin.items()}
+    states = host_table.evaluate_origins(rows_by_origin)
     shown = min(states, key=lambda origin: states[origin] != "failed")
     rows = [row for row in rows_by_origin[shown] if row.host]
     has_failed = "failed" in states.values()
     if has_failed and not any(row.state == "failed" for row in rows):
         return []  # the failure isn't about a hostname, so leave the space for the problem
     lines = _fit_table(rows, canvas, _SHORT_TABLE if has_failed else _LONG_TABLE) if rows else []
-    return [(), *wrap(canvas, *_draw_origins(shown, rows_by_origin, canvas)), *lines, ()]
+    return [(), *wrap(canvas, *_draw_origins(shown, states, canvas)), *lines, ()]
 
 
-def _draw_origins(shown: str, rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list[Span]:
+def _draw_origins(shown: str, states: dict[str, str], canvas: Canvas) -> list[Span]:
     title: list[Span] = [(f"Checked from {host_table.name_origin(shown)}", "bold")]
-    if len(rows_by_origin) > 1:
+    if len(states) > 1:
         title.append(("   also from", "dim"))
-    for origin, rows in rows_by_origin.items():
+    for origin, state in states.items():
         if origin != shown:
-            title += [("  ", ""), host_table.draw_origin(origin, rows, canvas)]
-    if any(host_table.evaluate_origin(rows) == "unknown" for name, rows in rows_by_origin.items() if name != shown):
+            title += [("  ", ""), host_table.draw_origin(origin, state, canvas)]
+    if any(state == "unknown" for origin, state in states.items() if origin != shown):
         title.append(("  (? = partly tested)", "dim"))
     return title
 
