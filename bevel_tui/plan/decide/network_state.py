@@ -74,8 +74,7 @@ def _describe_as_check(refusal: Refusal, network: str) -> CheckResult:
         code=code,
         evidence=(refusal.reason,),
         facts={"network": network, "organization": organization, "namespace": refusal.effect.namespace},
-        remedy=refusal.remedy,
-    )
+    ).with_advice(refusal.remedy)  # its commands already name the context and kubeconfig
 
 
 def _list_refused_genesis(proposal: Proposal) -> list[Effect]:
