@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.evaluate import NETWORK_FACT
+from bevel_tui.diagnosis.rules.manual_changes import find_release_namespace
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
@@ -66,6 +67,7 @@ def _omit_namespaces(cluster: ClusterSnapshot, places: set[tuple[str, str | None
             for kind in cluster.objects
         },
         releases=tuple(release for release in cluster.releases if release.namespace not in left_out),
+        changed=tuple(change for change in cluster.changed if find_release_namespace(cluster, change) not in left_out),
         certificates=tuple(facts for facts in cluster.certificates if facts.namespace not in left_out),
     )
 

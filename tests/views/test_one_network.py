@@ -6,7 +6,8 @@ from dataclasses import replace
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Facts, Finding
-from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot
+from bevel_tui.records.snapshot import ChangedObject, LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot
+from bevel_tui.views.finding_groups import describe_harmless_changes
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import overview
 from tests.ui.dashboard.recorded import healthy
@@ -56,6 +57,16 @@ def test_failed_check_of_another_network_is_left_out() -> None:
     facts = Facts(check_target="https://peer0.example.test:443")
     stalled = finding("LEDGER-HEIGHT", "").model_copy(update={"kind": "Ledger"}).with_facts(facts)
     assert not select_network(two_networks(), Diagnosis(findings=(stalled,)), "besu-two-clusters")[1].findings
+
+
+def test_a_manual_change_is_shown_only_for_its_own_network() -> None:
+    snapshot = two_networks()
+    change = ChangedObject(
+        kind="Service", namespace="other-net", name="peer0", release="peer0", revision=1, fields=("spec.type",)
+    )
+    snapshot = replace(snapshot, clusters=(replace(snapshot.cluster("east"), changed=(change,)),))
+    assert "peer0" in describe_harmless_changes(*select_network(snapshot, Diagnosis(), "other"))
+    assert not describe_harmless_changes(*select_network(snapshot, Diagnosis(), "besu-two-clusters"))
 
 
 def test_cause_in_another_network_stays() -> None:

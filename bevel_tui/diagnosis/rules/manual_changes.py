@@ -100,7 +100,7 @@ def _list_helm_commands(snapshot: ClusterSnapshot, change: ChangedObject) -> lis
 
     The patches must come first, because Helm applies the whole release and fails on any object with a changed port.
     """
-    namespace = _find_release_namespace(snapshot, change)
+    namespace = find_release_namespace(snapshot, change)
     siblings = [one for one in snapshot.changed if (one.namespace, one.release) == (namespace, change.release)]
     changes = [change, *(sibling for sibling in siblings if sibling is not change and _needs_helm(sibling))]
     patches = [_build_patch_command(patched) for patched in changes if patched.undo]
@@ -130,7 +130,7 @@ def summarize_changes(snapshot: Snapshot, network: NetworkFacts | None = None) -
         (cluster, change)
         for cluster in snapshot.clusters
         for change in cluster.changed
-        if network is None or _find_release_namespace(cluster, change) in network.namespaces.get(cluster.cluster, ())
+        if network is None or find_release_namespace(cluster, change) in network.namespaces.get(cluster.cluster, ())
     ]
     if not changes:
         return ""
@@ -192,7 +192,7 @@ def _list_route_changes(
     gateways = {endpoint.gateway.partition("/")[0] for endpoint in endpoints if endpoint.service_namespace == namespace}
     gateway_pods = [pod for pod in cluster.of("Pod") if pod.namespace in gateways]
     for change in cluster.changed:
-        if _find_release_namespace(cluster, change) in gateways:
+        if find_release_namespace(cluster, change) in gateways:
             if change.kind in _GATEWAY_KINDS or _selects_any(cluster, change, gateway_pods):
                 yield change
         elif change.namespace == namespace and _is_on_route(change, release):
@@ -229,7 +229,7 @@ def _list_release_pods(snapshot: Snapshot, cluster: ClusterSnapshot, namespace: 
     return [pod for key in rendered if not key.startswith("Job/") for pod in index_pods(cluster).get(key, ())]
 
 
-def _find_release_namespace(snapshot: ClusterSnapshot, change: ChangedObject) -> str:
+def find_release_namespace(snapshot: ClusterSnapshot, change: ChangedObject) -> str:
     """Return the namespace of a changed object or, for a cluster-scoped object, the namespace of its release."""
     return change.namespace or next((one.namespace for one in snapshot.releases if one.name == change.release), "")
 
