@@ -5,6 +5,9 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.lost_clusters import list_failing_clusters
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.snapshot import Access, ProcessQueryResult
 from bevel_tui.views.network_state import evaluate_networks
 from tests.diagnosis.ledger_snapshots import BESU, TWO, besu_pages, describe, each, fabric_pages, take
@@ -40,3 +43,18 @@ def test_a_lost_read_shows_the_fault_before_the_peer_counts_do(read, expected):
     ]
     state, _ = read_without_west(replace(snapshot, answers=(*snapshot.answers, answer, *unconfirmed)))
     assert (state.name, state.sentence) == (expected, "Ledger might not accept transactions")
+
+
+@pytest.mark.parametrize(("read", "expected"), [("silent", ["west"]), ("answers", [])])
+def test_unreachable_machines_only_count_if_a_read_is_lost_too(read, expected):
+    snapshot = take(describe(*TWO), fabric_pages(each(2, 2), each(3)))
+    (network,) = snapshot.networks
+    answers = [one for one in snapshot.answers if one.organization != "carrier"]
+    answers.append(ProcessQueryResult(network.name, "maker", "peer0", "peer", read, "", "None/0", "carrier"))
+    for node, program in (("peer0", "peer"), ("cc-assets", "chaincode")):
+        answers.append(
+            ProcessQueryResult(network.name, "carrier", node, program, "unasked", "", "None/0", is_unreachable=True)
+        )
+    ledgers = tuple(one for one in snapshot.ledgers if one.organization != "carrier")
+    snapshot = replace(snapshot, answers=tuple(answers), ledgers=ledgers)
+    assert list_failing_clusters(snapshot, read_shape(network.document), evaluate_health(snapshot, network)) == expected

@@ -45,12 +45,13 @@ def name_lost_cluster(snapshot: Snapshot, shape: LedgerShape, health: Health) ->
 
 
 def list_failing_clusters(snapshot: Snapshot, shape: LedgerShape, health: Health) -> list[str]:
-    """Return the clusters with a silent API server and at least one node that the other nodes miss.
+    """Return the clusters whose API server or machines are silent, and that have a node that the other nodes miss.
 
     In the first seconds of a loss, only a forwarded read shows it, because peer counts and Raft have not noticed yet.
     """
     silent = _list_silent_clusters(snapshot)
-    nodes = (state for state in health.nodes if state.cluster in silent)
+    responding = {state.cluster for state in health.nodes if not state.is_unreachable} - silent
+    nodes = (state for state in health.nodes if state.cluster not in responding)
     return sorted({state.cluster for state in nodes if is_missed(shape, state, health.nodes, counts_halt=False)})
 
 
@@ -74,7 +75,9 @@ def list_expected_peers(peers: Sequence[NodeState], organization: str) -> list[L
     reads = [read for state in peers if state.node.organization == organization for read in state.relayed]
     reached = {organization} | {read.partner for read in reads if read.state == "answers"}
     unreached = [state for state in peers if state.node.organization not in reached]
-    lost = unreached if len(reached) > 1 and all(state.state == "unseen" for state in unreached) else []
+    lost = (
+        unreached if len(reached) > 1 and all(one.state == "unseen" or one.is_unreachable for one in unreached) else []
+    )
     return [state.node for state in peers if state not in lost]
 
 
