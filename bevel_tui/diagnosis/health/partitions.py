@@ -35,7 +35,10 @@ def add_cuts(snapshot: Snapshot, shape: LedgerShape, health: Health, observation
     unresolved = {one.direction for one in lookups if one.origin != HERE}
     without_dns = {cluster.cluster for cluster in snapshot.clusters if list_stopped_name_servers(cluster)}
     without_dns.update(source for source, _ in unresolved)
-    witnesses = _list_witnesses(health, {source for source, _ in failed | unresolved})
+    probed = {
+        (one.vantage, one.cluster) for one in snapshot.checks if (one.id, one.status) == ("cluster-path", "failed")
+    }
+    witnesses = _list_witnesses(health, {source for source, target in failed | unresolved | probed if source != target})
     apart = list_lost_contacts(shape, health, witnesses)
     lost = apart - _list_cleared_links(health, observations, apart)
     affected = set() if is_only_lossy(health) else _list_affected_directions(health, observations)
