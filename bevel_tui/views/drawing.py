@@ -59,7 +59,7 @@ _GAP = 2
 #: what the loss of a cluster does, from the longest wording to the shortest
 _LOSS_OUTCOMES = {
     "ok": ("✓ keeps running", "✓ runs", "✓"),
-    "warning": ("✗ stops", "✗"),
+    "warning": ("! stops", "!"),
     "unknown": ("? unknown", "?"),
 }
 _EDGES = {"failed": "bold red", "warning": "yellow", "unknown": "yellow", "running": "cyan"}

@@ -591,11 +591,11 @@ async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, 
             return "".join(text[0] for text in picture(app).split("if lost: ")[1:])
 
         await two_clusters(pilot)
-        assert await read_signs() == "✗✗"
+        assert await read_signs() == "!!"
         await press(pilot, "down", "space")
         assert await read_signs() == "✓✓✓"
         await press(pilot, "ctrl+n", "down", "ctrl+n", "ctrl+n", "enter", "tab", "tab", "3")
-        assert await read_signs() == "✗✓✓"
+        assert await read_signs() == "!✓✓"
         shows(pilot, "Losing east stops the ledger.")
         await press(pilot, "backspace", "ctrl+r")
         await settle(pilot)
