@@ -156,7 +156,8 @@ def _list_edit_rows(work: PendingWork, organization_rows: Sequence[ChangeRow]) -
             continue
         if affected_ids and not step_ids and not proposal.refusals:  # an earlier run or another operator applies it
             continue
-        node_rows = list(_list_counted_nodes(work, edit, step_ids))
+        unlisted_ids = work.select_ids(set(step_ids) - _collect_ids(organization_rows))
+        node_rows = list(_list_counted_nodes(work, edit, unlisted_ids))
         restarts = None if affected_ids is None else work.name_restarts(step_ids)
         for row in node_rows or edit.rows:
             is_stated = restarts or (row.sign == "~" and are_restarts_traced and not organization_rows)
