@@ -19,8 +19,8 @@ from bevel_tui.records.snapshot import Snapshot
 #: in a larger network, a node reaches its peer limit before it is connected to all others
 _MAX_NODES = 25
 _REMEDY = (
-    "If a cluster has just returned, wait two minutes. Otherwise, run bevel-tui check to test the connections between "
-    "the clusters. If they work, restart these validators one at a time, so that they read their list of peers again."
+    "If a cluster has just returned, wait two minutes. Otherwise, test the connections between the clusters with "
+    "bevel-tui check. If they work, restart these validators one at a time, so that they read their list of peers again."
 )
 
 
