@@ -238,7 +238,7 @@ async def test_the_keys_of_open_items_start_their_actions():
         for key in "BE":
             await shown.press(key)
             await shown.app.workers.wait_for_complete()
-        assert shown.managed == ["back_up", "edit"]
+        assert shown.managed == ["back_up", "restrict"]
 
 
 async def test_a_failed_ledger_alone_is_shown_as_the_cause():
