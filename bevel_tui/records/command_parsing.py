@@ -28,12 +28,19 @@ def parse_remedy(text: str, command: str | None) -> Remedy:
 def parse_command(text: str | None) -> ShellCommand | None:
     """Parse a command line. Return None if it is empty."""
     words = SHELL_WORD.findall(text or "")
-    end = next((index for index, word in enumerate(words) if word in {"&&", "||", "|"}), len(words))
-    if not end:
-        return None
-    following = {words[end]: parse_command(" ".join(words[end + 1 :]))} if end < len(words) else {}
-    command = _parse_step(" ".join(words[:end]))
-    return replace(command, then=following.get("&&"), otherwise=following.get("||"), pipe=following.get("|"))
+    if "&&" not in words and words and words[0].startswith("(") and words[-1].endswith(")"):
+        return parse_command(" ".join(words)[1:-1])  # `render` puts the parentheses back
+    operator = next((one for one in ("&&", "||", "|") if one in words), None)
+    if operator is None:
+        return _parse_step(" ".join(words)) if words else None
+    position = words.index(operator)
+    first = parse_command(" ".join(words[:position]))
+    rest = parse_command(" ".join(words[position + 1 :]))
+    if first is None or rest is None:
+        return first or rest
+    if operator == "&&":
+        return first.and_then(rest)
+    return replace(first, otherwise=rest) if operator == "||" else replace(first, pipe=rest)
 
 
 def _parse_step(text: str) -> ShellCommand:

@@ -109,12 +109,14 @@ class ShellCommand:
 
     def bind(self, access: CommandAccess | None) -> ShellCommand:
         """Return the command for a cluster. If it already has a context, it only gains the kubeconfig that defines it."""
+        chained = (self.otherwise, self.pipe, self.then)  # a step without access gets this one's when it is rendered
+        otherwise, pipe, then = (step.bind(access) if step and step.access else step for step in chained)
         own = self.access
         if own and access and own.context:
             file = access.cluster_kubeconfig if own.context == access.context else None
             shared_file = own.shared_kubeconfig or access.shared_kubeconfig
             access = CommandAccess(own.context, own.cluster_kubeconfig or file, shared_file)
-        return replace(self, access=access or own)
+        return replace(self, access=access or own, otherwise=otherwise, pipe=pipe, then=then)
 
     def for_context(self, context: str | None) -> ShellCommand:
         """Return the command for a kubeconfig context, or for the current one if it is None."""
@@ -126,7 +128,9 @@ class ShellCommand:
         for operator, command in (("|", self.pipe), ("||", self.otherwise), ("&&", self.then)):
             if command is None:
                 continue
-            following = replace(command.bind(self.access), preset_option=self.preset_option).render()
+            following = replace(
+                command, access=command.access or self.access, preset_option=self.preset_option
+            ).render()
             if operator == "&&" and self.otherwise:
                 text = f"({text})"
             text += (
