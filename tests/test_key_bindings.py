@@ -3,6 +3,8 @@ from bevel_tui.key_bindings import DEFAULTS, NO_KEY, complete_keymap
 DIALOGS = ("check.", "copy.", "help.")
 #: the bindings that may share a letter, because they mean the same
 MEANINGS = {
+    "B": {"network.back-up", "run.back-up"},
+    "E": {"network.edit", "run.edit", "review.editor"},
     "d": {"dashboard.events", "panel.step"},
     "e": {"dashboard.events", "panel.events"},
     "l": {"dashboard.logs", "panel.logs"},
