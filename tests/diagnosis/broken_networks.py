@@ -1,182 +1,539 @@
-"""Generates Fabric and Besu networks with broken parts, and some of the evidence that these parts would leave.
+"""Faults that are made in a deployed network, as people make them: with kubectl, by hand.
 
-The model is independent of the diagnosis: a connection passes a list of parts, and fails at the first broken one.
+The lines know nothing of the diagnosis. `play` makes one, asks what is wrong, runs the command that is proposed, and asks
+again. The network is preset fabric-one-cluster, on simulated API servers or on real ones whose pods are played.
+
+Some causes lie outside of the cluster: a registry's CA that the nodes do not have, a disk, a database. They are played as
+`outside`, and repaired there before the command is typed, as its remedy says.
 """
 
 from __future__ import annotations
 
-import random
+import asyncio
+import os
+import re
+import sys
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
 from dataclasses import replace
-from itertools import permutations
+from pathlib import Path
+from typing import TYPE_CHECKING, Literal, NamedTuple, cast
 
-from bevel_tui.reachability.trace.explain import attach_trace
-from bevel_tui.reachability.trace.hops import evaluate_hop
-from bevel_tui.records.checks import HOST_FACT, CheckResult
-from bevel_tui.records.measurements import ConnectionCounts, Measurements
-from bevel_tui.records.snapshot import ProcessQueryResult
-from bevel_tui.records.trace import UNCONNECTED, HopAttempt, PathFacts, PathTrace
-from tests.diagnosis.ledger_snapshots import JUST_NOW, NOW, besu_pages, describe, each, fabric_pages, take
+from bevel_tui import api
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.network.model import Network
+from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.sandbox.faults.namespace_faults import Heal
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
+from tests.tools import binaries
 
-MEMBERS = (("maker", "east", 1, 1), ("carrier", "west", 1, 1), ("store", "north", 1, 1))
-ADDRESSES = {"east": "203.0.113.1", "west": "203.0.113.2", "north": "203.0.113.3"}
-HOPS = ("address", "node-port", "gateway", "pod")
-#: what a client sees if a part is broken. A slow program completes handshakes, and only delays relayed queries.
-SYMPTOMS = {
-    "dns": "no-record", "client": "timeout", "link": "timeout", "address": "timeout", "node-port": "timeout",
-    "gateway": "refused", "pod": "closed", "certificate": "certificate", "program": "ok",
-}  # fmt: skip
-#: how a Fabric peer reports each outcome
-ERRORS = {
-    "no-record": "dial tcp: lookup {host} on 10.96.0.10:53: no such host",
-    "timeout": "dial tcp {address}:443: i/o timeout",
-    "refused": "dial tcp {address}:443: connect: connection refused",
-    "closed": "Client TLS handshake failed after 1ms with error: EOF remoteaddress={address}:443",
-    "certificate": "Client TLS handshake failed after 2ms with error: x509: unknown authority remoteaddress={address}:443",
-    "silent": "no response within 5 s",
-}
-_PROBE_WORDS = {"no-record": "missing - -", "timeout": "ok timeout -", "refused": "ok refused -"}
+if TYPE_CHECKING:
+    from bevel_tui.sandbox.apiserver import SimulatedCluster
+    from bevel_tui.sandbox.assembly import SandboxRuntime
+
+PRESET, CONTEXT = "fabric-one-cluster", "bevel-east"
+#: seconds until a fault is told, and until nothing is told after its remedy; between two looks
+TOLD, MENDED, LOOK = 75.0, 75.0, 1.0
+Grade = Literal["exact", "rough", "missed"]
 
 
-def list_parts(origin, cluster):
-    """Return everything that a request depends on, in order."""
-    in_cluster = ((part, cluster) for part in (*HOPS, "certificate", "program"))
-    return [("dns", origin), ("client", origin), ("link", origin, cluster), *in_cluster]
+class Broken(NamedTuple):
+    """`lines` are run by a shell, where `k` is kubectl in the organization's namespace. `cause` is what anybody would have
+    to name (a pattern), `about` the object that ``kubectl describe`` is asked for.
+
+    `outside` is what is wrong outside of the cluster, with the pattern of pods that meet it; `lasts`: nobody repairs it there,
+    the command alone must. `fault` is one of the sandbox's own. `later`: seconds that pass before anybody looks. `typed`: the
+    code whose command is typed, where that is not the first root's. `by_owner` is the repair of an object that belongs to
+    somebody else, for which the diagnosis only prints a command that reads."""
+
+    name: str
+    lines: str
+    cause: str
+    about: str
+    outside: tuple[FaultEffect, str] | None = None
+    lasts: bool = False
+    fault: str = ""
+    later: float = 0.0
+    typed: str = ""
+    by_owner: str = ""
+
+    @property
+    def simulated(self) -> bool:
+        """Whether only simulated clusters can play it."""
+        return bool(self.outside or self.fault)
 
 
-def connect(broken, parts):
-    return next((SYMPTOMS[part[0]] for part in parts if part in broken), "ok")
+def _applied(document: str, tool: str = "k") -> str:
+    return f"{tool} apply -f - <<'END'\n{document}\nEND"
 
 
-def list_peers(network):
-    """Return, for each cluster, the endpoint that its clients use."""
-    nodes = (one for one in network.endpoints if one.release.startswith(("peer0", "member")))
-    return {one.cluster: one for one in nodes if one.id.endswith(("/grpc", "/rpc"))}
+_POLICY = """{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: only-ours},
+ spec: {podSelector: {matchExpressions: [{key: app.kubernetes.io/release, operator: In, values: [orderer2, orderer3]}]}, policyTypes: [Ingress]}}"""
+_QUOTA = "{apiVersion: v1, kind: ResourceQuota, metadata: {name: small}, spec: {hard: {pods: 0}}}"
+_HOOK = """{apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: left-behind},
+ webhooks: [{name: check.left.example, failurePolicy: Fail, sideEffects: None, admissionReviewVersions: [v1],
+ clientConfig: {service: {namespace: left, name: policy}}, namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: supplychain-net}},
+ rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]}]}"""
+_OLDER = """{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {name: old-orderer, namespace: default,
+ annotations: {ingress.kubernetes.io/ssl-passthrough: "true"}},
+ spec: {ingressClassName: haproxy, rules: [{host: orderer1.supplychain-net.east.example.test,
+ http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: old, port: {number: 7050}}}}]}}]}}"""
+_JOB = """{apiVersion: batch/v1, kind: Job, metadata: {name: backup, labels: {app.kubernetes.io/managed-by: Helm}},
+ spec: {suspend: true, template: {spec: {restartPolicy: Never, containers: [{name: backup, image: registry.example.com/backup:1}]}}}}"""
+_CHAINCODE = """{apiVersion: v1, kind: List, items: [
+ {apiVersion: apps/v1, kind: Deployment, metadata: {name: assets}, spec: {replicas: 0, selector: {matchLabels: {app: assets}},
+  template: {metadata: {labels: {app: assets}}, spec: {containers: [{name: chaincode, image: registry.example.com/assets:1}]}}}},
+ {apiVersion: v1, kind: Service, metadata: {name: assets}, spec: {selector: {app: assets}, ports: [{port: 9999}]}}]}"""
+#: an Ingress elsewhere gets the host first, and the network's own one is made anew
+_TAKEN = "\n".join(
+    (
+        "k get ingress orderer1 -o json > kept.json; k delete ingress orderer1",
+        _applied(_OLDER, "kubectl"),
+        """sleep 1.2; python3 - <<'END'
+import json
+kept = json.load(open("kept.json"))
+kept["metadata"] = {key: kept["metadata"][key] for key in ("name", "namespace", "labels", "annotations")}
+json.dump({key: kept[key] for key in ("apiVersion", "kind", "metadata", "spec")}, open("kept.json", "w"))
+END""",
+        "k create -f kept.json",
+    )
+)
+#: a StatefulSet beside the ledger, with a volume of its own; it is there again when this returns
+_ARCHIVE = _applied("""{apiVersion: apps/v1, kind: StatefulSet, metadata: {name: archive}, spec: {serviceName: archive, selector: {matchLabels: {app: archive}},
+ template: {metadata: {labels: {app: archive}}, spec: {terminationGracePeriodSeconds: 0, containers: [{name: archive, image: registry.example.com/archive:1}]}},
+ volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]}}""") + """
+k rollout status statefulset archive --timeout=120s"""  # fmt: skip
+_AGAIN = f"{_ARCHIVE}\nk delete pod archive-0"
+_NODES = "bevel-east-node-1 bevel-east-node-2 bevel-east-node-3"
+_COPY = """{apiVersion: v1, kind: Pod, metadata: {name: copy},
+ spec: {containers: [{name: copy, image: registry.example.com/tools:1, command: [sleep, infinity]}],
+ volumes: [{name: data, persistentVolumeClaim: {claimName: data-archive-0}}]}}"""
+_KEPT = """{apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: kept}, provisioner: sandbox.bevel-tui.io/simulated, reclaimPolicy: Retain}"""
+_PAPERS = """{{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {{name: papers}},
+ spec: {{storageClassName: kept, accessModes: [ReadWriteOnce], resources: {{requests: {{storage: 1Gi}}}}{}}}}}"""
+_WITHIN = """{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: within-the-organization},
+ spec: {podSelector: {matchLabels: {app.kubernetes.io/release: orderer3}}, policyTypes: [Egress], egress: [{to: [{podSelector: {}}]}]}}"""
+_HELD = """{apiVersion: batch/v1, kind: Job, metadata: {name: report}, spec: {template: {spec: {restartPolicy: Never, containers: [
+ {name: report, image: registry.example.com/report:1}, {name: istio-proxy, image: docker.io/istio/proxyv2:1.20.0, args: [proxy, sidecar]}]}}}}"""
+#: a node ends two pods: that of a Deployment, which has another one at once, and one without a controller, which nobody
+#: replaces. Only the second one is a problem
+_ENDED = """k create deployment {name}s --image=registry.example.com/{name}:1; k run {name} --image=registry.example.com/{name}:1
+k rollout status deployment {name}s --timeout=120s; k wait --for=condition=Ready pod/{name} --timeout=120s
+for pod in pod/{name} $(k get pods -l app={name}s -o name); do
+  k patch $pod --subresource=status -p '{{"status":{{"phase":"Failed","reason":"{reason}","message":"{words}"}}}}'
+done
+k rollout status deployment {name}s --timeout=120s"""
+#: Helm waits for a pod that no node takes
+_WAITS = f"""kubectl cordon {_NODES}; k delete pod fabric-orderernode-orderer3-0 --wait=false; sleep 0.5
+{{}}
+kubectl uncordon {_NODES}; k rollout status statefulset fabric-orderernode-orderer3 --timeout=120s"""
+_PULL = (
+    'failed to pull and unpack image "{image}": failed to resolve reference "{image}": failed to do request: '
+    'Head "https://registry.example.com/v2/": tls: failed to verify certificate: x509: '
+    "certificate signed by unknown authority"
+)
+_SUBPATH = (
+    "failed to create containerd task: error mounting "
+    '"/var/lib/kubelet/pods/7050/volume-subpaths/config/archive/1" to rootfs at "/etc/archive.json": '
+    "no such file or directory: unknown"
+)
+_RESERVED = 'failed to reserve container name "archive_archive-0_6cb_0": name "archive_archive-0_6cb_0" is reserved for "6a37ff9b9165"'
 
 
-def check_from_here(broken, peer, is_seen=lambda: True):
-    parts = list_parts("here", peer.cluster)
-    outcome = connect(broken, parts)
-    address = f"{ADDRESSES[peer.cluster]}:{peer.port}"
-    target = f"{peer.host}:{peer.port}"
-    results = [CheckResult(id="tcp-connect", cluster=peer.cluster, target=address, status="ok", summary="tested")]
-    if outcome == "no-record":
-        return [results[0].model_copy(update={"id": "dns-resolves", "target": peer.host, "status": "failed"})]
-    if outcome not in UNCONNECTED:
-        results.append(results[0].model_copy(update={"id": "tls-handshake", "target": target}))
-    if outcome == "ok":
-        return results
-    hops = [evaluate_hop("address", address, [HopAttempt("here", address, outcome)])]
-    for hop in HOPS[1:]:
-        rest = parts[parts.index((hop, peer.cluster)) :]
-        is_serving = (hop, peer.cluster) not in broken if hop == "gateway" else None
-        sender = "here" if hop == "node-port" else "forward"
-        attempt = HopAttempt(sender, f"{hop}:1", connect(broken, rest), "n1", is_serving)
-        hops.append(evaluate_hop(hop, hop, [attempt] if is_seen() else []))
-    code = f"{results[-1].id[:3]}-{outcome.replace('certificate', 'other-ca')}"
-    failure = results[-1].model_copy(update={"status": "failed", "code": code})
-    facts = PathFacts(peer.gateway, f"{peer.service_namespace}/{peer.release}")
-    trace = PathTrace(peer.host, peer.cluster, outcome, tuple(hops), facts)
-    skipped = results[0].model_copy(update={"id": "protocol", "target": target, "status": "skipped"})
-    return [*results[:-1], attach_trace(failure, trace, None), skipped]
+def _says(*lines: str) -> tuple[FaultEffect, str]:
+    """A server that writes lines again and again until it is started anew."""
+    return FaultEffect("serve", lines=lines), "archive-0"
 
 
-def probe(origin, peer, outcome="ok"):
-    return CheckResult(
-        id="cluster-path", category="clusters", cluster=peer.cluster, vantage=origin, target=f"{origin} -> {peer.cluster}",
-        status="ok" if outcome == "ok" else "failed", summary="tested",
-        facts={HOST_FACT + peer.host: _PROBE_WORDS.get(outcome, f"ok ok {outcome}")},
-    )  # fmt: skip
+_PATCH = 'k patch {} --type=json -p \'[{{"op":"replace","path":"{}","value":{}}}]\''
+
+BROKEN: tuple[Broken, ...] = (
+    Broken(
+        "tls-ends-at-the-gateway",
+        "k annotate ingress peer0 ingress.kubernetes.io/ssl-passthrough-",
+        r"ssl-passthrough",
+        "ingress/peer0",
+    ),
+    Broken(
+        "tls-ends-at-another-gateway",
+        "k annotate ingress orderer2 ingress.kubernetes.io/ssl-passthrough-",
+        r"ssl-passthrough",
+        "ingress/orderer2",
+        typed="GW-ROUTE",
+    ),
+    Broken(
+        "route-to-another-orderer",
+        _PATCH.format("ingress orderer1", "/spec/rules/0/http/paths/0/backend/service/name", '"orderer9"'),
+        r"orderer1.*(?:changed.*backend|orderer9)",
+        "ingress/orderer1",
+    ),
+    Broken(
+        "route-of-another-class",
+        _PATCH.format("ingress peer0", "/spec/ingressClassName", '"nginx"'),
+        r"class.*nginx",
+        "ingress/peer0",
+    ),
+    Broken("route-deleted", "k delete ingress orderer2", r"Ingress orderer2 is missing", "ingress/orderer2"),
+    Broken(
+        "service-of-other-pods",
+        _PATCH.format("service orderer1", "/spec/selector", '{"app":"orderer"}'),
+        r"orderer1.*(?:selects? no|does not select any) pod|selector.app: orderer1 -> orderer",
+        "service/orderer1",
+    ),
+    Broken(
+        "peer-scaled-to-nothing",
+        "k scale statefulset fabric-peernode-peer0 --replicas=0",
+        r"peer0.*(?:scaled to 0|replicas)",
+        "statefulset/fabric-peernode-peer0",
+        typed="WL-ZERO",
+    ),
+    Broken(
+        "orderers-cut-off",
+        _applied(_POLICY),
+        r"only-ours",
+        "networkpolicy/only-ours",
+        by_owner="k delete networkpolicy only-ours",
+    ),
+    Broken(
+        "nodes-cordoned",
+        "kubectl cordon bevel-east-node-1 bevel-east-node-2 bevel-east-node-3; k delete pod fabric-peernode-peer0-0 --wait=false",
+        r"cordoned|unschedulable",
+        "pod/fabric-peernode-peer0-0",
+        by_owner=f"kubectl uncordon {_NODES}",
+    ),
+    Broken(
+        "quota-of-no-pods",
+        f"{_applied(_QUOTA)}\nk delete pod fabric-peernode-peer0-0 --wait=false",
+        r"quota",
+        "statefulset/fabric-peernode-peer0",
+    ),
+    Broken(
+        "host-taken-by-an-older-route",
+        _TAKEN,
+        r"old-orderer",
+        "ingress/orderer1",
+        by_owner="kubectl -n default delete ingress old-orderer",
+    ),
+    Broken("job-suspended", _applied(_JOB), r"Job backup is suspended", "job/backup"),
+    Broken(
+        "chaincode-scaled-to-nothing",
+        _applied(_CHAINCODE),
+        r"assets.*(?:scaled to 0|0 replicas|0 desired)",
+        "deployment/assets",
+    ),
+    Broken(
+        "webhook-of-removed-software",
+        f"{_applied(_HOOK)}\nk delete pod fabric-peernode-peer0-0 --wait=false",
+        r"check\.left\.example",
+        "statefulset/fabric-peernode-peer0",
+        by_owner="kubectl delete validatingwebhookconfiguration left-behind",
+    ),
+    Broken(
+        "namespace-restricts-pods",
+        "kubectl label namespace supplychain-net pod-security.kubernetes.io/enforce=restricted --overwrite; k "
+        "delete pod fabric-orderernode-orderer3-0 --wait=false",
+        r"Pod ?Security",
+        "statefulset/fabric-orderernode-orderer3",
+    ),
+    # ---- volumes
+    Broken(
+        "claim-deleted-while-its-pod-waits",
+        f"{_ARCHIVE}; kubectl cordon {_NODES}; k delete pod archive-0; k delete pvc data-archive-0; kubectl uncordon {_NODES}",
+        r"claim data-archive-0, which does not exist",
+        "pod/archive-0",
+    ),
+    Broken(
+        "volume-kept-for-a-deleted-claim",
+        "\n".join(
+            (
+                _applied(_KEPT, "kubectl"),
+                _applied(_PAPERS.format("")),
+                "k wait --for=jsonpath={.status.phase}=Bound pvc/papers --timeout=120s; volume=$(k get pvc "
+                "papers -o 'jsonpath={.spec.volumeName}'); k delete pvc papers",
+                _applied(_PAPERS.format(", volumeName: VOLUME"))
+                .replace("<<'END'", "<<END")
+                .replace("VOLUME", "$volume"),
+            )
+        ),
+        r"reserved for an earlier claim",
+        "pvc/papers",
+    ),
+    Broken(
+        "volume-held-by-a-copy",
+        f"{_ARCHIVE}; k scale statefulset archive --replicas=0; k wait --for=delete pod/archive-0 "
+        f"--timeout=120s\n{_applied(_COPY)}\nk wait --for=condition=Ready pod/copy --timeout=120s; node=$(k get "
+        "pod copy -o 'jsonpath={.spec.nodeName}'); kubectl cordon $node; k scale statefulset archive "
+        "--replicas=1; k wait --for=condition=PodScheduled pod/archive-0 --timeout=120s || sleep 1; kubectl "
+        "uncordon $node",
+        r"pod copy is using it on another node",
+        "pod/archive-0",
+    ),
+    Broken(
+        "volume-full",
+        _AGAIN,
+        r"volume is full",
+        "pod/archive-0",
+        (
+            FaultEffect("run", "Error", lines=("write /data/000012.log: No space left on device",), fills=True),
+            "archive-0",
+        ),
+        lasts=True,
+    ),
+    # ---- what is refused
+    Broken(
+        "priority-class-missing",
+        f"""{_ARCHIVE}; k patch statefulset archive -p '{{"spec":{{"template":{{"spec":{{"priorityClassName":"ledger"}}}}}}}}'""",
+        r"PriorityClass ledger",
+        "statefulset/archive",
+    ),
+    Broken(
+        "openshift-constraint",
+        "k delete pod fabric-peernode-peer0-0 --wait=false",
+        r"security context constraint",
+        "statefulset/fabric-peernode-peer0",
+        fault="security-constraint:supplychain-net",
+    ),
+    Broken(
+        "policy-without-names",
+        f"{_applied(_WITHIN)}\nk delete pod fabric-orderernode-orderer3-0 --wait=false",
+        r"within-the-organization.*DNS",
+        "networkpolicy/within-the-organization",
+    ),
+    # ---- Helm
+    Broken("release-uninstalled", "helm -n supplychain-net uninstall peer0-allchannel", r"not installed", "job"),
+    Broken(
+        "helm-timed-out",
+        _WAITS.format("helm -n supplychain-net rollback orderer3 1 --wait --timeout 1s"),
+        r"orderer3 has failed",
+        "statefulset/fabric-orderernode-orderer3",
+    ),
+    Broken(
+        "helm-killed",
+        _WAITS.format("helm -n supplychain-net rollback orderer3 1 --wait --timeout 60s & sleep 3; kill -9 $!"),
+        r"orderer3 has been pending",
+        "statefulset/fabric-orderernode-orderer3",
+        later=700.0,
+    ),
+    # ---- pods that their nodes have ended, and Jobs that do not end
+    Broken(
+        "pod-evicted",
+        _ENDED.format(
+            name="scribe",
+            reason="Evicted",
+            words="Pod ephemeral local storage usage exceeds the total limit of containers 5Gi. ",
+        ),
+        r"Pod scribe was evicted",
+        "pod/scribe",
+    ),
+    Broken(
+        "pod-rejected",
+        _ENDED.format(
+            name="reader",
+            reason="OutOfcpu",
+            words="Pod was rejected: Node did not have enough resource: cpu, requested: 250, used: 2785, capacity: 3000".replace(
+                "did not", "didn\\u0027t"
+            ),
+        ),
+        r"not have enough free cpu",
+        "pod/reader",
+    ),
+    Broken("job-held-by-a-sidecar", f"{_applied(_HELD)}\nsleep 1", r"istio-proxy", "job/report", later=130.0),
+    # ---- causes outside of the cluster: repaired there, and then the pod is started anew
+    Broken(
+        "registry-not-trusted",
+        _AGAIN,
+        r"do not trust",
+        "pod/archive-0",
+        (FaultEffect("pull", "ErrImagePull", _PULL), "archive-0"),
+    ),
+    Broken(
+        "disk-slow",
+        _AGAIN,
+        r"earlier attempt",
+        "pod/archive-0",
+        (FaultEffect("configure", "CreateContainerError", _RESERVED), "archive-0"),
+    ),
+    Broken(
+        "mounted-file-gone",
+        _AGAIN,
+        r"/etc/archive\.json",
+        "pod/archive-0",
+        (FaultEffect("run", "StartError", _SUBPATH, exit_code=128), "archive-0"),
+    ),
+    Broken(
+        "ends-without-an-error",
+        _AGAIN,
+        r"has failed \d+ times \(exit code 0",
+        "pod/archive-0",
+        (FaultEffect("run", "Completed", exit_code=0), "archive-0"),
+    ),
+    Broken(
+        "heap-too-small",
+        _AGAIN,
+        r"heap is too small",
+        "pod/archive-0",
+        _says("java.lang.OutOfMemoryError: Java heap space"),
+    ),
+    Broken(
+        "peer-without-a-record",
+        _AGAIN,
+        r"cannot resolve peer9\.elsewhere",
+        "pod/archive-0",
+        _says(
+            "ERROR Node URL enode://4417@peer9.elsewhere.example.com:30303: lookup peer9.elsewhere.example.com on 10.96.0.10:53: no such host"
+        ),
+    ),
+    Broken(
+        "account-without-a-permission",
+        _AGAIN,
+        r"is missing a permission",
+        "pod/archive-0",
+        (
+            FaultEffect(
+                "run",
+                "Error",
+                lines=(
+                    "Error from server (Forbidden): secrets is forbidden: "
+                    'User "system:serviceaccount:supplychain-net:default" cannot create resource "secrets" in '
+                    'API group "" in the namespace "supplychain-net"',
+                ),
+            ),
+            "archive-0",
+        ),
+    ),
+    Broken(
+        "votes-missing",
+        _AGAIN,
+        r"is not finalizing blocks",
+        "pod/archive-0",
+        _says("Idle (3 peers), best: #1{count} (0x7bca…), finalized #2 (0x2a93…), 1.0kiB/s 1.1kiB/s"),
+    ),
+)
 
 
-def add_relay(snapshot, sender, partner, error="", state=""):
-    state = state or ("silent" if error else "answers")
-    answer = ProcessQueryResult(snapshot.networks[0].name, sender, "peer0", "peer", state, error, "None/0", partner)
-    return replace(snapshot, answers=(*snapshot.answers, answer))
+def network(defaults: int = 2024) -> Network:
+    """The network in which the faults are made. Today's defaults prevent two of them: the pods pass `restricted`, and
+    the network's own policy admits what `only-ours` leaves out."""
+    return api.load(PRESET).model_copy(update={"defaults": defaults})
 
 
-def add_log_line(snapshot, peer, error):
-    logs = snapshot.cluster(peer.cluster).logs
-    key = f"{peer.service_namespace}/fabric-peernode-peer0-0/peer0"
-    return _replace_fields(snapshot, peer.cluster, logs={**logs, key: (*logs.get(key, ()), f"{JUST_NOW} WARN {error}")})
+class Played(NamedTuple):
+    """How a fault was told: `healed` by the proposed command alone; `events` and `described`: the cause stands in what
+    kubectl shows."""
+
+    grade: Grade
+    healed: bool
+    first: Finding | None
+    left: tuple[str, ...]
+    events: bool
+    described: bool
 
 
-def add_sockets(snapshot, origin, cluster, counts):
-    connections = {**snapshot.cluster(origin).measurements.connections, ADDRESSES[cluster]: counts}
-    return _replace_fields(snapshot, origin, measurements=Measurements(connections=connections))
+class Person:
+    """Somebody with a shell: kubectl, helm and bevel-tui on PATH, and a kubeconfig."""
+
+    def __init__(self, kubeconfig: str, folder: Path, running: RunningSandbox | None = None) -> None:
+        self.kubeconfig, self.folder = kubeconfig, folder
+        #: the sandbox, where it is one: what lies outside of its clusters can be broken too
+        self.running = running
+        self.network = network()
+        tools = (binaries.kubectl().parent, binaries.helm("3").parent, Path(sys.executable).parent)
+        paths = os.pathsep.join([*map(str, tools), os.environ["PATH"]])
+        self.environment = {**os.environ, "PATH": paths, "KUBECONFIG": kubeconfig, "HOME": str(folder)}
+
+    async def deploy(self, defaults: int = 2024) -> None:
+        """Deploy the network. Raises RuntimeError with the last events of a run that fails."""
+        self.network = network(defaults)
+        events = [
+            event async for event in api.deploy(self.network, RunOptions(kubeconfig=self.kubeconfig, journal=False))
+        ]
+        if (await self.look()).findings:
+            raise RuntimeError(f"the network is not well: {events[-3:]}")
+
+    async def run(self, lines: str) -> str:
+        """Type lines into a shell; what it says."""
+        shell = await asyncio.create_subprocess_exec(
+            "bash", "-c", f'k() {{ kubectl -n supplychain-net "$@"; }}\n{lines}', cwd=self.folder, env=self.environment,
+            stdin=asyncio.subprocess.DEVNULL, stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.STDOUT,
+        )  # fmt: skip
+        said, _ = await shell.communicate()
+        return said.decode()
+
+    async def look(self, later: float = 0.0) -> Diagnosis:
+        """What `bevel-tui diagnose` says now, or would say of the same state so many seconds later."""
+        snapshot = await api.snapshot([self.network], kubeconfig=self.kubeconfig, probe=True)
+        if later:
+            clusters = tuple(replace(cluster, now=cluster.now + later) for cluster in snapshot.clusters)
+            snapshot = replace(snapshot, taken=snapshot.taken + later, clusters=clusters)
+        return api.diagnose(snapshot, kubeconfig=self.kubeconfig)
+
+    async def activate(self, fault: Broken) -> Heal:
+        """Break what lies outside of the cluster; what is returned repairs it."""
+
+        async def nothing() -> None: ...
+
+        if self.running is None:
+            return nothing
+        world = cast("SandboxRuntime", self.running.runtime).world
+        if fault.fault:
+            return await activate_fault(world, cast("dict[str, SimulatedCluster]", self.running.clusters), fault.fault)
+        if fault.outside:
+            world.active_faults.activate(fault.name, *fault.outside)
+
+        async def heal() -> None:
+            world.active_faults.heal(fault.name)
+
+        return heal
 
 
-def _replace_fields(snapshot, cluster, **fields):
-    clusters = (replace(one, **fields) if one.cluster == cluster else one for one in snapshot.clusters)
-    return replace(snapshot, clusters=tuple(clusters))
+@asynccontextmanager
+async def sandbox(folder: Path, defaults: int = 2024) -> AsyncIterator[Person]:
+    """The network, deployed on a simulated API server."""
+    domains = [cluster.domain for cluster in network().clusters if cluster.domain]
+    async with serve([ClusterSpec(CONTEXT)], speed=40, state_dir=folder / "state", domains=domains) as running:
+        person = Person(str(running.kubeconfig), folder, running)
+        await person.deploy(defaults)
+        yield person
 
 
-class BrokenNetwork:
-    """A `snapshot`, its `broken` parts, and the `working` parts that a current, new connection was seen to pass."""
+async def play(fault: Broken, person: Person, *, compare: bool = True) -> Played:
+    """Make a fault, and do what the diagnosis proposes. With `compare` kubectl is asked too."""
+    heal = await person.activate(fault)
+    await person.run(fault.lines)
+    clock = asyncio.get_running_loop().time
+    end = clock() + TOLD
+    found = await person.look(fault.later)
+    while clock() < end and _grade(fault, found) != "exact":
+        await asyncio.sleep(LOOK)
+        found = await person.look(fault.later)
+    events = await person.run("kubectl get events -A") if compare else ""
+    described = await person.run(f"k describe {fault.about}") if compare else ""
+    first, grade = (found.roots[0] if found.roots else None), _grade(fault, found)
+    if fault.typed:
+        first = next((finding for finding in found.findings if finding.code == fault.typed), None)
+    if fault.outside and not fault.lasts:
+        await heal()
+    if first is not None and first.effect in {"restarts", "changes"} and first.command:
+        # whoever types it has a terminal, and says yes there
+        command = re.sub(r"(bevel-tui deploy .*)$", r"\1 --yes", first.command)
+        await person.run(command)
+    if fault.by_owner:
+        await person.run(fault.by_owner)
+    end = clock() + MENDED
+    found = await person.look()
+    while clock() < end and found.findings:
+        await asyncio.sleep(LOOK)
+        found = await person.look()
+    await heal()
+    left = tuple(f"{finding.code}: {finding.cause}" for finding in found.findings)
+    seen = [bool(re.search(fault.cause, text, re.IGNORECASE)) for text in (events, described)]
+    return Played(grade, not left, first, left, *seen)
 
-    def __init__(self, seed):
-        self._chance = random.Random(seed)
-        self.ledger = self._chance.choice(("fabric", "fabric", "besu"))
-        network = describe(self.ledger, *MEMBERS[: self._chance.choice((2, 3))])
-        self._peers = list_peers(network)
-        paths = [*(("here", name) for name in self._peers), *permutations(self._peers, 2)]
-        parts = {part for path in paths for part in list_parts(*path)} - {("client", name) for name in self._peers}
-        self.broken = set(self._chance.sample(sorted(parts), self._chance.choice((1, 2))))
-        self.working = set()
-        self.snapshot = take(network, self._write_metrics())
-        for origin, cluster in paths:
-            self._test_path(origin, cluster)
-            if origin != "here":
-                self._observe_node(origin, cluster)
 
-    def connect(self, origin, cluster):
-        return connect(self.broken, list_parts(origin, cluster))
-
-    def _is_seen(self):
-        return self._chance.random() < 0.7
-
-    def _write_metrics(self):
-        """Nodes stay connected while either side can dial, and may keep their old connections even if neither can."""
-        has_noticed = self._is_seen()
-        partners = dict.fromkeys(self._peers, 0)
-        for first, second in permutations(self._peers, 2):
-            outcomes = {self.connect(first, second), self.connect(second, first)}
-            partners[first] += not has_noticed or bool(outcomes & {"ok", "certificate"})
-        if self.ledger == "fabric":
-            return fabric_pages(partners, each(3, 3, 3))
-        ages = {name: 1 if count else 300 for name, count in partners.items()}
-        return besu_pages({name: 1 + 2 * count for name, count in partners.items()}, ages)
-
-    def _test_path(self, origin, cluster):
-        """Add a current test, or one from before the fault, or none."""
-        is_current = self._is_seen()
-        if not is_current and self._is_seen():
-            return
-        broken = self.broken if is_current else set()
-        # A probe pod does not verify certificates.
-        parts = list_parts(origin, cluster)[: -1 if origin == "here" else -2]
-        outcome = connect(broken, parts)
-        peer = self._peers[cluster]
-        results = check_from_here(broken, peer, self._is_seen) if origin == "here" else [probe(origin, peer, outcome)]
-        age = 0 if is_current else self._chance.choice((11, 120))  # the logged errors are 10 seconds old
-        dated = (one.model_copy(update={"checked_at": NOW - age}) for one in results)
-        self.snapshot = replace(self.snapshot, checks=(*self.snapshot.checks, *dated))
-        if is_current and outcome == "ok":
-            self.working.update(parts)
-
-    def _observe_node(self, origin, cluster):
-        sender, target = self._peers[origin], self._peers[cluster]
-        outcome = self.connect(origin, cluster)
-        names = {"address": ADDRESSES[cluster], "host": target.host}
-        if outcome == "timeout" and self._is_seen():
-            self.snapshot = add_sockets(self.snapshot, origin, cluster, ConnectionCounts(1, 1, (target.port,)))
-        if self.ledger != "fabric":
-            return
-        if outcome != "ok" and self._is_seen():
-            self.snapshot = add_log_line(self.snapshot, sender, ERRORS[outcome].format(**names))
-        if outcome == "timeout":  # an open connection may survive, or hang
-            outcome = self._chance.choice(("timeout", "ok", "silent"))
-        if outcome == "ok" and ("program", cluster) in self.broken:
-            outcome = "silent"
-        if self._is_seen():
-            error = ERRORS.get(outcome, "").format(**names)
-            self.snapshot = add_relay(self.snapshot, sender.organization, target.organization, error)
+def _grade(fault: Broken, found: Diagnosis) -> Grade:
+    causes = [finding.cause for finding in found.findings]
+    if found.roots and re.search(fault.cause, found.roots[0].cause, re.IGNORECASE):
+        return "exact"
+    return "rough" if any(re.search(fault.cause, cause, re.IGNORECASE) for cause in causes) else "missed"

@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.health.located_checks import list_revised_checks
 from bevel_tui.reachability.trace.elimination import Observation, TransferSize, eliminate, is_before_address
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.measurements import ConnectionCounts
-from tests.diagnosis.broken_networks import (
+from tests.diagnosis.generated_networks import (
     ADDRESSES,
     HOPS,
     BrokenNetwork,
