@@ -56,6 +56,7 @@ NOT_TYPED = {
     "POD-HUNG",  # these two need a whole ledger: tests/sandbox/test_partition.py
     "LEDGER-ROUNDS",
     "LEDGER-ISOLATED",  # its command is that of POD-HUNG
+    "LEDGER-MESH",  # its command is that of POD-HUNG
     "LEDGER-CHANNEL",  # its command is a plain deployment
     "JOB-RESULT-GONE",  # tests/remedies/test_lost_objects.py follows its remedy
 }
