@@ -64,7 +64,7 @@ _ACCESS_PROBLEMS: dict[str, tuple[str, str, str]] = {
     ),
     "no-context": (
         "CTX-MISSING",
-        "The kubeconfig has no context for cluster {name}.",
+        "Cluster {name} cannot be read. {message}",
         "Specify the kubeconfig that contains the context (--kubeconfig), or correct the preset. If the cluster no longer exists, remove it and its "
         "organizations from the preset, then deploy with --forget-cluster {name}.",
     ),
@@ -94,7 +94,7 @@ def report_missing_access(cluster: ClusterSnapshot) -> Iterator[FindingDraft]:
         remedy = f"Start the clusters on this machine with `bevel-tui deploy {kubeconfig.parent.name} --local`."
     command = kubectl(None, "config get-contexts" if code == "CTX-MISSING" else "version")
     evidence = (access.message, f"server {access.server}" if access.server else "")
-    cause = cause.format(name=name)
+    cause = cause.format(name=name, message=access.message)
     remedy = remedy.format(name=name, message=access.message)
     yield locate_cluster(name).report(code, cause, remedy, command=command, evidence=evidence)
 

@@ -234,6 +234,15 @@ async def test_clusters_of_others_need_no_context(east: RunningSandbox) -> None:
         assert seen.unseen == unseen
 
 
+async def test_a_missing_kubeconfig_is_named_as_the_cause(tmp_path, monkeypatch):
+    missing = tmp_path / "config"
+    monkeypatch.setenv("KUBECONFIG", str(missing))
+    snapshot = await api.snapshot([api.load("besu-two-clusters")])
+    first = api.diagnose(snapshot).roots[0]
+    assert first.code == "CTX-MISSING"
+    assert first.cause == f"Cluster east cannot be read. No kubeconfig was found at {missing}."
+
+
 @pytest.fixture
 async def pair(tmp_path: Path) -> AsyncIterator[tuple[RunningSandbox, dict[str, Path]]]:
     """Two simulated clusters with the inventory of besu-two-clusters. Each has a kubeconfig whose context is `default`,
