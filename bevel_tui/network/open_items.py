@@ -11,12 +11,10 @@ from ipaddress import ip_network
 from bevel_tui.network.fatal_losses import describe_cluster_losses, find_critical_clusters
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.open_items import OpenAction, OpenItem
 from bevel_tui.records.text.enumerations import join_names
-
-#: a majority can only survive the loss of any one cluster if there are at least this many
-_MIN_CLUSTERS = 3
 
 
 def list_open_items(network: Network, backed_up: Collection[str], *, is_local: bool = False) -> tuple[OpenItem, ...]:
@@ -92,4 +90,4 @@ def _can_spread_voters(network: Network) -> bool:
         return False
     # an organization without orderers cannot get any later
     clusters = {node.cluster for node in list_ledger_nodes(network) if node.role == "orderer"}
-    return len(clusters or {organization.cluster for organization in network.organizations}) >= _MIN_CLUSTERS
+    return len(clusters or {organization.cluster for organization in network.organizations}) >= MIN_CLUSTERS

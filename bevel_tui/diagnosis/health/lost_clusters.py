@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health, describe_failures
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, is_missed
-from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.common.quorums import MIN_CLUSTERS, LedgerNode
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
@@ -110,7 +110,7 @@ def _name_lost_voters(shape: LedgerShape, health: Health, silent: set[str]) -> H
 def _name_stopped_cluster(health: Health, cluster: str, nodes: Sequence[NodeState]) -> Health:
     # the existing reason is more specific for a pod in which something still responds
     is_stopped = bool(nodes) and all(state.state == "down" and not state.has_any_response for state in nodes)
-    if not is_stopped or len({state.cluster for state in health.nodes}) < 3:
+    if not is_stopped or len({state.cluster for state in health.nodes}) < MIN_CLUSTERS:
         return health
     reason = f"all nodes in cluster {cluster} are down"
     blocked = {name: replace(health.organizations[name], reason=reason) for name in health.blocked}

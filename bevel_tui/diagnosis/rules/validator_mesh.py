@@ -12,6 +12,7 @@ from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import join_node_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import Snapshot
@@ -33,7 +34,7 @@ def report_unconnected_validators(snapshot: Snapshot) -> Iterator[FindingDraft]:
         if health.answer != "yes" or health.reason or not is_settled or len(health.nodes) > _MAX_NODES:
             continue
         validators = [state for state in health.nodes if state.node.role == "validator"]
-        if len({state.cluster for state in validators}) < 3:
+        if len({state.cluster for state in validators}) < MIN_CLUSTERS:
             continue
         hub = validators[0].cluster
         dependent = [state for state in validators if _may_depend_on(hub, state, health.nodes)]

@@ -25,7 +25,7 @@ from bevel_tui.network.save import to_tree
 from bevel_tui.network.wizard import proposals
 from bevel_tui.network.wizard.fields import Field, field
 from bevel_tui.network.wizard.proposals import proposal, role_field
-from bevel_tui.network.wizard.voter_layout import MIN_CLUSTERS
+from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.pods import merge_trees
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error

@@ -10,8 +10,7 @@ from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_services
 from bevel_tui.network.wizard.answers import Draft
-from bevel_tui.network.wizard.voter_layout import MIN_CLUSTERS
-from bevel_tui.platforms.common.quorums import Service
+from bevel_tui.platforms.common.quorums import MIN_CLUSTERS, Service
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.text.enumerations import join_names
 

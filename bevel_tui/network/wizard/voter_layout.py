@@ -13,9 +13,8 @@ from typing import cast
 from bevel_tui.network.fatal_losses import find_critical_clusters
 from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.platforms import registry
+from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 
-#: With fewer clusters, one of them has at least half of the voters, however many there are.
-MIN_CLUSTERS = 3
 _MAX_PER_CLUSTER = 3
 
 

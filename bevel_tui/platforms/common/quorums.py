@@ -13,6 +13,9 @@ from typing import Literal
 
 from bevel_tui.platforms.common.step_ids import release_id
 
+#: The fewest clusters that can survive the loss of any one. With fewer, one of them has at least half of the voters.
+MIN_CLUSTERS = 3
+
 
 @dataclass(frozen=True, slots=True)
 class LedgerNode:

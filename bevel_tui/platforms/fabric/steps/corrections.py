@@ -15,6 +15,7 @@ from bevel_tui.platforms.common.container_changes import (
     correct_root,
 )
 from bevel_tui.platforms.common.pod_roles import read_preset_env
+from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 from bevel_tui.platforms.fabric import failover, images
 from bevel_tui.platforms.fabric.exposure.password_names import SET_PASSWORDS_CONTAINER
 from bevel_tui.platforms.fabric.names import fabric_roles, read_state_database
@@ -123,7 +124,7 @@ def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
 
 def _can_fail_over_between_clusters(network: Network) -> bool:
     clusters = {organization.cluster for organization in network.organizations if fabric_roles(organization).orderers}
-    return len(clusters) >= 3 and network.has_current_defaults and images.has_upstream_nodes(network)
+    return len(clusters) >= MIN_CLUSTERS and network.has_current_defaults and images.has_upstream_nodes(network)
 
 
 def _shorten_cluster_failover(network: Network, step: ReleaseStep) -> ReleaseStep:
