@@ -66,7 +66,7 @@ _ADDED: dict[str, str] = {
     "hosts.page-down": "pagedown", "hosts.page-up": "pageup", "hosts.right": "right", "hosts.up": "up",
     "reach.connect": "o", "reach.watch": "w",
     "adopt.save": "ctrl+s", "adopt.watch": "w", "clusters.login": "L", "connect.save": "ctrl+s",
-    "dashboard.connect": "o", "dashboard.copy": "y", "dashboard.filter": "u",
+    "dashboard.connect": "o", "dashboard.copy": "y", "dashboard.filter": "u", "dashboard.all-checks": "v",
     "dashboard.nodes": "3", "dashboard.object": "enter", "dashboard.open": "enter",
     "dashboard.previous": "P", "dashboard.test": "ctrl+t", "dashboard.yaml": "Y",
     "ledger.find": "F", "ledger.fold": "z", "logs.container": "K", "logs.times": "T",

@@ -17,6 +17,7 @@ from typing import Any, TextIO, cast
 
 from textual._xterm_parser import XTermParser
 from textual.app import App
+from textual.binding import Binding
 from textual.css.query import NoMatches
 from textual.drivers.linux_driver import LinuxDriver
 from textual.geometry import Size
@@ -27,6 +28,7 @@ from textual.worker import WorkerFailed, active_worker
 
 from bevel_tui.bug_reports import BugReport, report_bug
 from bevel_tui.debug_log import redirect_debug_log
+from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.ui.signals import TerminalClosed, detach_from_terminal
 
 #: An X10 mouse report, which terminals send after a reattach. Its last three bytes could be mistaken for keys.
@@ -150,3 +152,9 @@ class TerminalDriver(LinuxDriver):
             return b""
         except OSError:
             return None
+
+
+def get_mapped_key(app: App[Any], binding: Binding) -> str:
+    """Return the label of a binding's key under the user's keymap, even while it is inactive. Empty if it has no key."""
+    key = app._keymap.get(binding.id or "", binding.key).split(",")[0]
+    return "" if key == NO_KEY else app.get_key_display(binding.with_key(key))

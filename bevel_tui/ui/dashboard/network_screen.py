@@ -6,13 +6,16 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from textual import work
+from textual.binding import Binding
 
 from bevel_tui.api.evidence import read_secret_values
+from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.network.model import Network
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.base_screen import SourceScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.network_keys import MANAGE, VERBS
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import NOT_NOW, DialogButton, notify_errors, show_choice_dialog
 from bevel_tui.views.checks import is_closable
@@ -24,6 +27,16 @@ from bevel_tui.views.state_labels import clean
 if TYPE_CHECKING:
     from bevel_tui.ui.wizard.network_actions import NetworkActions
 
+NETWORK_KEYS = (
+    MANAGE,
+    Binding("b", "ledger", "Blocks", id="dashboard.ledger", tooltip="Watch blocks and transactions"),
+    Binding("o", "connect", "Connect", id="dashboard.connect", tooltip="Show endpoints and files for applications"),
+    *VERBS,
+    Binding(NO_KEY, "adopt", "Adopt", id="dashboard.adopt", show=False, tooltip="Adopt a network that another tool deployed"),
+    Binding(NO_KEY, "prompt", "Copy a prompt", id="dashboard.prompt", show=False, tooltip="Copy the findings for an AI assistant"),
+    Binding("ctrl+t", "test_paths", "Test links", id="dashboard.test", tooltip="Test the connections from a pod in each cluster"),
+)  # fmt: skip
+
 
 class NetworkScreen(SourceScreen):
     """A screen with a selected network. Subclasses bind keys to the actions and implement `get_selected_network_name`."""
@@ -32,10 +45,15 @@ class NetworkScreen(SourceScreen):
         super().__init__(source)
         self._tools = tools
         self._setup = tools.setup if tools is not None else None
-        source.manage = self._manage_network_in_namespace if self._setup is not None else None
+        if self._setup is not None and source.manage is None:  # the first screen outlives the others
+            source.manage = self._manage_network_in_namespace
 
     def get_selected_network_name(self) -> str:
         """Return the name of the selected network, or an empty string if there is no network."""
+        raise NotImplementedError
+
+    def action_tab(self, name: str) -> None:
+        """Go to a part of the dashboard. ``checks`` is the reachability screen."""
         raise NotImplementedError
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
@@ -117,6 +135,7 @@ class NetworkScreen(SourceScreen):
     @work(group="paths", exclusive=True, description="paths")
     async def _test_paths(self, tools: CliCallbacks, network: Network) -> None:
         self.notify("Testing the connections. This takes a few seconds.")
+        self.action_tab("checks")
         self.source.link_tests.begin()
         with notify_errors(self.app):
             self.source.add_checks(await tools.test_paths(network))

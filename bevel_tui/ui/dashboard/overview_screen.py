@@ -13,9 +13,9 @@ from typing import ClassVar, NamedTuple
 from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
+from textual.widget import Widget
 from textual.widgets import Input
 
-from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
@@ -24,29 +24,29 @@ from bevel_tui.ui.dashboard.action_dialog import confirm_fixes, find_managed_ver
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, subject_of
 from bevel_tui.ui.dashboard.changes_tab import ChangesTab
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
-from bevel_tui.ui.dashboard.clusters_tab import ClustersTab, describe_place, find_row
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.finding_tree import Findings
 from bevel_tui.ui.dashboard.findings_tab import FindingsTab
-from bevel_tui.ui.dashboard.network_screen import NetworkScreen
+from bevel_tui.ui.dashboard.network_screen import NETWORK_KEYS, NetworkScreen
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
-from bevel_tui.ui.dashboard.overview_tabs import TABS, OverviewTabs
+from bevel_tui.ui.dashboard.overview_tabs import PLACE_KEYS, TABS, OverviewTabs
+from bevel_tui.ui.dashboard.place_panel import PlacePanel
 from bevel_tui.ui.dashboard.snapshot_source import Retry, SnapshotSource
+from bevel_tui.ui.dashboard.watched_reachability import WatchedReachability
 from bevel_tui.ui.deployment.check_screen import CheckScreen
-from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
-from bevel_tui.ui.help import Hint
-from bevel_tui.ui.network_keys import MANAGE, VERBS, list_verb_keys
+from bevel_tui.ui.network_keys import list_verb_keys
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.views.dashboard.changes import ChangeEntry
 from bevel_tui.views.dashboard.node_rows import NodeRow
+from bevel_tui.views.dashboard.place_details import index_places
 from bevel_tui.views.dashboard.repair_outcome import draw_outcome
 from bevel_tui.views.dashboard.state_lines import draw_notes, draw_states
-from bevel_tui.views.host_rows import HostRow
+from bevel_tui.views.drawing import DrawingPart
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.open_items import draw_open_line
@@ -84,22 +84,11 @@ class DashboardScreen(NetworkScreen):
     heading = "Dashboard"
     AUTO_FOCUS = ""
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("1", "tab('findings')", "Findings", id="dashboard.findings", show=False, tooltip="Findings: causes and fixes"),
-        Binding("2", "tab('checks')", "Checks", id="dashboard.tab-checks", show=False, tooltip="Checks: which hostnames respond"),
-        Binding("3", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Nodes: state, block and log"),
-        Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False, tooltip="Changes during this session"),
-        Binding("5", "tab('places')", "Clusters", id="dashboard.places", show=False, tooltip="Clusters, releases and objects"),
-        Binding(NO_KEY, "tab('checks')", id="dashboard.matrix", show=False),
+        *PLACE_KEYS,
         *(replace(binding, show=binding.id in ("dashboard.act", "dashboard.logs")) for binding in INSPECT),
         replace(COPY, show=False),
-        MANAGE,
-        Binding("b", "ledger", "Blocks", id="dashboard.ledger", tooltip="Watch blocks and transactions"),
-        Binding("o", "connect", "Connect", id="dashboard.connect", tooltip="Show endpoints and files for applications"),
-        *VERBS,
-        Binding(NO_KEY, "adopt", "Adopt", id="dashboard.adopt", show=False, tooltip="Adopt a network that another tool deployed"),
-        Binding(NO_KEY, "prompt", "Copy a prompt", id="dashboard.prompt", show=False, tooltip="Copy the findings for an AI assistant"),
-        Binding("u", "filter", "Problems only", id="dashboard.filter", show=False, tooltip="In Checks, show all hosts or only problems"),
-        Binding("ctrl+t", "test_paths", "Test links", id="dashboard.test", tooltip="Test the connections from a pod in each cluster"),
+        *NETWORK_KEYS,
+        Binding("u", "tab('checks')", id="dashboard.filter", show=False),
     ]  # fmt: skip
 
     def __init__(
@@ -121,6 +110,7 @@ class DashboardScreen(NetworkScreen):
         return self.query_one(OverviewTabs)
 
     def on_mount(self) -> None:
+        self.watch(self, "focused", self._follow_focus)
         self.run_worker(self.source.run(), name="source", group="source")
         self.run_worker(self.source.follow_usage(), name="usage", group="source")
 
@@ -151,8 +141,10 @@ class DashboardScreen(NetworkScreen):
         height = self.app.size.height
         low_room = 3 if self.source.diagnosis.findings else 5  # leave more room for the cause and fix
         drawing = describe_snapshot(snapshot, self.source.overview, self.source.diagnosis)
-        self.query_one(NetworkMap).display = self.source.has_nodes or not self.source.states
-        self.query_one(NetworkMap).show_drawing(drawing, low_room if height < 30 else height * 3 // 10)
+        network_map = self.query_one(NetworkMap)
+        network_map.display = self.source.has_nodes or not self.source.states or self._tabs.is_showing_place
+        network_map.selectable = list(index_places(self.source.overview))
+        network_map.show_drawing(drawing, low_room if height < 30 else height * 3 // 10)
 
     def on_resize(self) -> None:
         if self.source.snapshot is not None:
@@ -180,49 +172,57 @@ class DashboardScreen(NetworkScreen):
     # ------------------------------------------------------------ tabs
 
     def action_tab(self, name: str) -> None:
-        """Show and focus a tab. From then on, the tab no longer changes automatically as findings come and go."""
-        self._tabs.choose_tab(name)
+        """Go to a tab, the map (``places``) or the reachability screen (``checks``).
+
+        Once the user has chosen a tab, it no longer changes automatically as findings come and go.
+        """
+        if name == "checks":
+            if not isinstance(self.app.screen, WatchedReachability):
+                self.app.push_screen(WatchedReachability(self, self._tools))
+        elif name == "places":
+            self.query_one(NetworkMap).display = True
+            self.set_focus(self.query_one(NetworkMap))
+        else:
+            self._tabs.choose_tab(name)
 
     def follow_findings(self) -> None:
         """Switch tabs automatically again as findings come and go, even if the user has chosen a tab."""
         self._tabs.forget_choice()
         self.set_focus(None)
 
-    def action_test_paths(self) -> None:
-        """Test the connections between the clusters and switch to the Checks tab, where the results appear."""
-        super().action_test_paths()
-        self.action_tab("checks")
+    def action_back(self) -> None:
+        """Leave the map if it has the focus, because its details cover the tabs."""
+        if not self._tabs.is_showing_place:
+            super().action_back()
+        elif not self.clear_filter():
+            self._tabs.focus_tab()
 
-    def action_filter(self) -> None:
-        """Switch to the Checks tab. If it is already shown, toggle between showing all hostnames and only problems."""
-        if self._tabs.current == "checks":
-            self.query_one(ReachabilityPanel).toggle_problems()
-        self.action_tab("checks")
+    def _follow_focus(self, focused: Widget | None) -> None:
+        if focused is None or isinstance(focused, Input):  # a filter belongs to the widget that had the focus
+            return
+        if isinstance(focused, NetworkMap) != self._tabs.is_showing_place:
+            self._tabs.show_place(is_shown=isinstance(focused, NetworkMap))
+            if self.source.snapshot is not None:
+                self._draw_network(self.source.snapshot)
 
     # ------------------------------------------------------------ the selection
 
     def _find_selected_row(self) -> ClusterRow | OrganizationRow | None:
         """Return the cluster or organization of the focused row, falling back to the selection in the network map."""
         nodes = self.query_one(NodesTab)
-        places = self.query_one(ClustersTab)
         part = self.query_one(NetworkMap).selected
         if nodes.has_focus_within and nodes.selected is not None:
             return nodes.selected.organization
-        if places.has_focus_within or part is None:
-            return places.selected
-        key = f"{part.cluster}/{part.network}/{part.organization}" if part.organization else part.cluster
-        return find_row(self.source.overview, key)
+        return index_places(self.source.overview).get(part) if part is not None else None
 
     def _read_selection(self) -> _Selection:
+        if self._tabs.is_showing_place:
+            return _Selection()
         tab = self._tabs.current
         if tab == "nodes":
             node = self.query_one(NodesTab).selected
             if node is not None:
                 return _select_node(node)
-        if tab == "checks":
-            row = self.query_one(ReachabilityPanel).selected
-            if row is not None:
-                return self._select_host(row)
         if tab == "timeline":
             change = self.query_one(ChangesTab).selected
             if change is not None:
@@ -231,20 +231,6 @@ class DashboardScreen(NetworkScreen):
         if tab == "findings" and finding is not None:
             return _Selection(finding, subject_of(finding))
         return _Selection()
-
-    def _select_host(self, row: HostRow) -> _Selection:
-        """Return the selection for a hostname row.
-
-        Logs come from the node behind the hostname. The target for actions is the root cause of the hostname's problem.
-        If there is none, the target is the hostname itself, whose action reruns the check.
-        """
-        diagnosis = self.source.diagnosis
-        nodes = self.query_one(NodesTab).rows.values()
-        workloads = (node.workload for node in nodes for each in node.endpoints if each.host == row.host != "")
-        causes = (diagnosis.chain(finding)[-1] for finding in diagnosis.findings if finding.name == row.host)
-        texts = (row.host, row.problem.command if row.problem is not None else None)
-        target = next(causes, ScreenSubject(row.cluster, "Host", None, row.host))
-        return _Selection(target, next(workloads, None), tuple(text for text in texts if text) or (row.answer,))
 
     def selected_finding(self) -> Finding | None:
         """Return the selected finding, or the root cause of the selected row's problem."""
@@ -272,9 +258,7 @@ class DashboardScreen(NetworkScreen):
     # ------------------------------------------------------------ drilling down
 
     def on_network_map_selected(self) -> None:
-        row = self._find_selected_row()
-        if row is not None:
-            self.query_one(Hint).show(describe_place(row))
+        self.query_one(PlacePanel).draw()
 
     def on_network_map_opened(self) -> None:
         """Open the selected organization, or the gateway of the selected cluster."""
@@ -290,14 +274,12 @@ class DashboardScreen(NetworkScreen):
         """Open the details of the selected row. For an unhealthy node, open the finding that explains the problem."""
         target, subject, _ = self._read_selection()
         change = self.query_one(ChangesTab).selected if self._tabs.current == "timeline" else None
-        if self._tabs.current == "places":
-            self.on_network_map_opened()
-        elif isinstance(target, Finding):
+        if isinstance(target, Finding):
             self.app.push_screen(FindingScreen(self.source, target))
         elif change is not None and isinstance(change.about, CheckResult):
             self.app.push_screen(CheckScreen(change.about))
         elif subject is not None and subject.kind not in OBJECTS:
-            self._open_place(find_row(self.source.overview, subject.cluster), subject.namespace)
+            self._open_place(index_places(self.source.overview).get(DrawingPart(subject.cluster)), subject.namespace)
         else:
             self.action_inspect("events")
 
@@ -307,11 +289,13 @@ class DashboardScreen(NetworkScreen):
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Enable the row actions only while a row is selected, and hide the log keys for ledgers and clusters."""
+        if action == "back" and self.is_mounted and self._tabs.is_showing_place:
+            return True
         if action not in ("act", "inspect", "copy"):
             return super().check_action(action, parameters)
         if not self.is_mounted:
             return False
-        if self._tabs.current == "places":
+        if self._tabs.is_showing_place:
             return action == "act" and self.check_action("menu", ())
         target, subject, _ = self._read_selection()
         if action == "inspect":
@@ -325,7 +309,7 @@ class DashboardScreen(NetworkScreen):
     def action_act(self) -> None:
         """Choose an action for the selected row. For a cluster or an organization, show the network's actions."""
         target = self._read_selection().target
-        group = self.query_one(Findings).selected_group if self._tabs.current == "findings" else ()
+        group = self.query_one(Findings).selected_group if target and self._tabs.current == "findings" else ()
         fixes = list_common_fixes(self.source, group) if group and not find_managed_verb(group[0]) else []
         if len(fixes) > 1:
             confirm_fixes(self, self.source, fixes, group)
@@ -348,6 +332,8 @@ class DashboardScreen(NetworkScreen):
         """Yield "Go to" entries for the tabs and pages, then for clusters, organizations, findings and objects."""
         for tab, title in TABS.items():
             yield PaletteCommand(title, "tab", partial(self.action_tab, tab))
+        yield PaletteCommand("Reachability", "page with the checks of hostnames", partial(self.action_tab, "checks"))
+        yield PaletteCommand("Map", "clusters and organizations", partial(self.action_tab, "places"))
         for action, title in {"ledger": "Ledger", "connect": "Connection data", "adopt": "Adopt a network"}.items():
             if self.check_action(action, ()):
                 yield PaletteCommand(title, "page", getattr(self, f"action_{action}"))

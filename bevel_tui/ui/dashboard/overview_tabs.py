@@ -6,16 +6,20 @@ Until the user chooses a tab, the screen shows Findings if there are any, and No
 from __future__ import annotations
 
 from textual.app import ComposeResult
+from textual.binding import Binding
+from textual.content import Content
+from textual.style import Style
 from textual.widget import Widget
 from textual.widgets import ContentSwitcher
 
+from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.changes_tab import ChangesTab
-from bevel_tui.ui.dashboard.clusters_tab import ClustersTab
 from bevel_tui.ui.dashboard.findings_tab import FindingsTab
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
+from bevel_tui.ui.dashboard.place_panel import PlacePanel
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
+from bevel_tui.ui.textual_internals import get_mapped_key
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.views.finding_groups import group_by_cause
 from bevel_tui.views.state_labels import glyph
@@ -24,11 +28,18 @@ from bevel_tui.views.time_formats import duration
 #: Tab titles by widget ID
 TABS = {
     "findings": "Findings",
-    "checks": "Checks",
     "nodes": "Nodes",
     "timeline": "Changes",
-    "places": "Clusters",
 }
+#: The keys that go to a tab, the reachability screen or the map
+PLACE_KEYS = (
+    Binding("1", "tab('findings')", "Findings", id="dashboard.findings", show=False, tooltip="Findings: causes and fixes"),
+    Binding("2", "tab('checks')", "Reachability", id="dashboard.tab-checks", show=False, tooltip="Reachability: which hostnames respond"),
+    Binding("3", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Nodes: state, block and log"),
+    Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False, tooltip="Changes during this session"),
+    Binding("5", "tab('places')", "Map", id="dashboard.places", show=False, tooltip="Map: clusters and organizations"),
+    Binding(NO_KEY, "tab('checks')", id="dashboard.matrix", show=False),
+)  # fmt: skip
 
 
 def _format_age(seconds: float) -> str:
@@ -36,8 +47,16 @@ def _format_age(seconds: float) -> str:
     return "just now" if seconds < 10 else f"{duration(seconds // 10 * 10)} ago"
 
 
+def describe_check_ages(source: SnapshotSource) -> str:
+    """Say how long ago the checks ran, and the probe pods if their results are still shown."""
+    ages = {"checked": source.age_of_checks, "links tested": source.link_tests.age} if source.has_nodes else {}
+    return ", ".join(f"{label} {_format_age(age)}" for label, age in ages.items() if age is not None)
+
+
 class OverviewTabs(TabbedBox):
     """The tabbed panel below the network map."""
+
+    DEFAULT_CSS = "OverviewTabs { layers: default place; }"
 
     def __init__(self, source: SnapshotSource) -> None:
         super().__init__(id="below", classes="panel")
@@ -47,33 +66,48 @@ class OverviewTabs(TabbedBox):
         self._is_chosen = False
         self._titles_by_tab = dict(TABS)
         self._usage_seen = 0
+        self._has_failed_checks = False
+        self._footnote: tuple[object, ...] = ()
+        #: Whether the details of the map's selection cover the current tab
+        self.is_showing_place = False
 
     def compose(self) -> ComposeResult:
         with ContentSwitcher(id="tabs", initial=self.current):
             yield FindingsTab(self._source)
-            yield ReachabilityPanel(id="checks")
             yield ChangesTab(self._source)
-            yield ClustersTab(self._source)
             yield NodesTab(self._source)
+        yield PlacePanel(self._source)
 
     def on_mount(self) -> None:
         self._draw_titles()
 
     def draw(self, snapshot: Snapshot) -> None:
         self.query_one(FindingsTab).draw()
-        self.query_one(ClustersTab).draw()
+        self.query_one(PlacePanel).draw()
         self.query_one(NodesTab).draw()
-        self.query_one(ReachabilityPanel).show_checks(snapshot.checks)
         self.query_one(ChangesTab).draw()
         causes = len(group_by_cause(self._source.diagnosis.roots))
         has_failed = any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks)
         titles = self._titles_by_tab = dict(TABS)
         titles["findings"] += f" ({causes})" if causes else ""
-        titles["checks"] += f" {glyph('failed')}" if has_failed and self._source.has_nodes else ""
+        self._has_failed_checks = has_failed and self._source.has_nodes
         self._draw_titles()
 
     def _draw_titles(self) -> None:
-        self.show_tabs(list(self._titles_by_tab.values()), list(TABS).index(self.current))
+        active = None if self.is_showing_place else list(TABS).index(self.current)
+        self.show_tabs(list(self._titles_by_tab.values()), active, [self._get_key(tab) for tab in TABS])
+
+    def _get_key(self, place: str) -> str:
+        binding = next(binding for binding in PLACE_KEYS if binding.action == f"tab('{place}')")
+        return get_mapped_key(self.app, binding)
+
+    def show_place(self, *, is_shown: bool) -> None:
+        """Cover the current tab with the details of the map's selection, or uncover it."""
+        panel = self.query_one(PlacePanel)
+        self.is_showing_place = panel.display = is_shown
+        self.call_after_refresh(panel.draw)
+        self._draw_titles()
+        self.screen.refresh_bindings()
 
     def draw_new_usage(self) -> None:
         """Redraw the Nodes tab if new CPU and memory metrics have arrived since the last call."""
@@ -82,12 +116,22 @@ class OverviewTabs(TabbedBox):
             self.query_one(NodesTab).draw()
 
     def draw_footnote(self) -> None:
-        """Show how long ago the checks ran, and the probe pods if their results are still shown."""
-        source = self._source
-        ages = {"checked": source.age_of_checks, "links tested": source.link_tests.age} if source.has_nodes else {}
-        text = ", ".join(f"{label} {_format_age(age)}" for label, age in ages.items() if age is not None)
-        if (self.border_subtitle or "") != text:
-            self.border_subtitle = text
+        """Show links to the map and the reachability screen, followed by the age of the checks."""
+        ages = describe_check_ages(self._source)
+        if self._footnote == (ages, self._has_failed_checks):
+            return
+        self._footnote = (ages, self._has_failed_checks)
+        self.border_subtitle = Content.assemble(
+            self._draw_link("places", "Map"),
+            "  ",
+            self._draw_link("checks", "Reachability"),
+            (f" {glyph('failed')}", "bold $error") if self._has_failed_checks else "",
+            f" · {ages}" if ages else "",
+        )
+
+    def _draw_link(self, place: str, title: str) -> Content:
+        label = Content(f"{self._get_key(place)} {title}".lstrip())
+        return label.stylize(Style.from_meta({"@click": f"screen.tab('{place}')"}))
 
     def choose_tab(self, name: str) -> None:
         """Show and focus the tab that the user chose."""
@@ -110,8 +154,14 @@ class OverviewTabs(TabbedBox):
         self.query_one(NodesTab).follow_log()
         self.screen.refresh_bindings()
         if takes_focus:
-            widgets = self.query_one(f"#{name}").walk_children(Widget, with_self=True)
-            self.screen.set_focus(next((widget for widget in widgets if widget.can_focus and widget.display), None))
+            self.focus_tab()
+
+    def focus_tab(self) -> None:
+        """Move the focus to the current tab."""
+        if self.is_showing_place:
+            self.show_place(is_shown=False)
+        widgets = self.query_one(f"#{self.current}").walk_children(Widget, with_self=True)
+        self.screen.set_focus(next((widget for widget in widgets if widget.can_focus and widget.display), None))
 
     def on_tab_chosen(self, event: TabChosen) -> None:
         self.choose_tab(list(TABS)[event.index])

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import ClassVar
 
 from textual import on
 from textual.app import App, ComposeResult
 from textual.binding import Binding, BindingType
 
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
@@ -55,16 +56,62 @@ def _open_copy_dialog(app: App[int], session: Session) -> None:
     app.push_screen(CopyDialog(*((title, "\n".join(lines)) for title, lines in texts.items())))
 
 
-class ReachScreen(BaseScreen):
-    """Shows a run's reachability checks as their results arrive."""
+class ReachabilityScreen(BaseScreen):
+    """Shows the overall result above the matrix of hostnames. Subclasses supply the checks of a run or of a watch."""
 
     heading = "Reachability"
     DEFAULT_CSS = """
-    ReachScreen #answer { padding: 0 0 0 1; overflow-y: hidden; background: $background; }
-    ReachScreen #hosts { margin: 0 1; }
-    ReachScreen.-narrow #hosts { margin: 0; }
-    ReachScreen.-tall #answer { margin: 1 0; }
+    ReachabilityScreen #answer { padding: 0 0 0 1; overflow-y: hidden; background: $background; }
+    ReachabilityScreen #hosts { margin: 0 1; }
+    ReachabilityScreen.-narrow #hosts { margin: 0; }
+    ReachabilityScreen.-tall #answer { margin: 1 0; }
     """
+    AUTO_FOCUS = "#hosts"
+
+    _checks: Sequence[CheckResult] = ()
+
+    def body(self) -> ComposeResult:
+        yield Lines(id="answer", can_focus=False)
+        yield ReachabilityPanel(id="hosts", title="Hostnames")
+
+    def show_checks(
+        self, checks: Sequence[CheckResult], *, is_running: bool = False, planned: Sequence[tuple[str, str]] = ()
+    ) -> None:
+        """Show check results. See `ReachabilityPanel.show_checks` for the arguments."""
+        self._checks = checks
+        panel = self.query_one(ReachabilityPanel)
+        panel.show_checks(checks, is_running=is_running, planned=planned)
+        canvas = Canvas(max(20, self.app.size.width - 2))
+        rows_by_origin = panel.rows_by_origin
+        line = ledger(checks)
+        state, sentence = summarize_reachability(rows_by_origin, is_running=is_running)
+        badge = _BADGES.get(state, "")
+        if state == "failed" and line is not None and line.facts.get("joined") != "syncing":
+            state, badge = _FAULT_BADGES.get(line.facts.get("answer", ""), (state, badge))
+        has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
+        lines = draw_headline(canvas, state, sentence, badge=badge) + ledger_line(line, canvas, is_explained=has_failed)
+        lines += self.draw_notes(canvas)
+        answer = self.query_one("#answer", Lines)
+        answer.styles.height = len(lines)
+        answer.show(lines)
+
+    def draw_notes(self, canvas: Canvas) -> list[Line]:
+        """Return the lines between the overall result and the matrix."""
+        return []
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        return bool(self._checks) if action in ("every", "problems") else super().check_action(action, parameters)
+
+    def action_problems(self) -> None:
+        self.query_one(ReachabilityPanel).toggle_problems()
+
+    def action_every(self) -> None:
+        self.app.push_screen(CheckScreen(*ordered(self._checks), title="All checks"))
+
+
+class ReachScreen(ReachabilityScreen):
+    """Shows a run's reachability checks as their results arrive."""
+
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("r", "recheck", "Check again", id="reach.again", tooltip="Rerun all checks, including from pods"),
         Binding("o", "connect", "Connect", id="reach.connect", tooltip="Show how to connect an application"),
@@ -83,13 +130,8 @@ class ReachScreen(BaseScreen):
         self._drawn: tuple[object, ...] = ()
         self._available: tuple[object, ...] = ()
 
-    def body(self) -> ComposeResult:
-        yield Lines(id="answer", can_focus=False)
-        yield ReachabilityPanel(id="hosts", title="Hostnames")
-
     def on_mount(self) -> None:
         self.header.network, self.header.simulated = self.session.network, bool(self.session.view.simulated)
-        self.query_one(ReachabilityPanel).focus()
         self.set_interval(_REDRAW_EVERY, self.redraw)
         self.redraw()
 
@@ -102,28 +144,16 @@ class ReachScreen(BaseScreen):
             return
         self._drawn = state
         planned = self.session.list_planned_hosts() if view.finished is None else ()
-        self.query_one(ReachabilityPanel).show_checks(view.checks, is_running=view.finished is None, planned=planned)
-        answer = self.query_one("#answer", Lines)
-        lines = self._draw_summary()
-        answer.styles.height = len(lines)
-        answer.show(lines)
+        self.show_checks(view.checks, is_running=view.finished is None, planned=planned)
         available = tuple(self.check_action(action, ()) for action in ("recheck", "copy", "watch", "every"))
         if available != self._available:  # redrawing the footer is slow
             self._available = available
             self.refresh_bindings()
 
-    def _draw_summary(self) -> list[Line]:
-        """Render the overall result and the Ledger line, plus the network map if the terminal is large enough."""
+    def draw_notes(self, canvas: Canvas) -> list[Line]:
+        """Render the run's first problem and its progress, plus the network map if the terminal is large enough."""
         view = self._checked.view
-        canvas = Canvas(max(20, self.app.size.width - 2))
-        rows_by_origin = self.query_one(ReachabilityPanel).rows_by_origin
-        line = ledger(view.checks)
-        state, sentence = summarize_reachability(rows_by_origin, is_running=view.finished is None)
-        badge = _BADGES.get(state, "")
-        if state == "failed" and line is not None and line.facts.get("joined") != "syncing":
-            state, badge = _FAULT_BADGES.get(line.facts.get("answer", ""), (state, badge))
-        has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
-        lines = draw_headline(canvas, state, sentence, badge=badge) + ledger_line(line, canvas, is_explained=has_failed)
+        lines: list[Line] = []
         for problem in list_run_problems(view)[:1]:  # the map marks the affected nodes
             lines += draw_problem(problem, canvas, evidence=False)
         return lines + _count_started_nodes(view, canvas) + self._draw_links(canvas)
@@ -147,15 +177,7 @@ class ReachScreen(BaseScreen):
             return deployment is not None and deployment.watch is not None and view.finished is not None
         if action in ("copy", "connect"):
             return bool(view.endpoints)
-        if action in ("every", "problems"):
-            return bool(self._checked.view.checks)
         return super().check_action(action, parameters)
-
-    def action_problems(self) -> None:
-        self.query_one(ReachabilityPanel).toggle_problems()
-
-    def action_every(self) -> None:
-        self.app.push_screen(CheckScreen(*ordered(self._checked.view.checks), title="All checks"))
 
     def action_recheck(self) -> None:
         self._checked = self.session.rerun_checks()

@@ -50,14 +50,20 @@ class NetworkMap(Lines):
         self._picture = RenderedDrawing([], {})
         self._chosen: DrawingPart | None = None
         self._drawn: tuple[object, ...] = ()
+        #: What the arrow keys can select, if that includes parts that the drawing has no room for
+        self.selectable: list[DrawingPart] = []
+
+    @property
+    def _parts(self) -> list[DrawingPart]:
+        return self.selectable or list(self._picture.places)
 
     @property
     def selected(self) -> DrawingPart | None:
         """The selected cluster or organization, which defaults to the first cluster."""
-        places = self._picture.places
-        if self._chosen is not None and DrawingPart(self._chosen.cluster) in places:
-            return self._chosen
-        return next(iter(places), None)
+        if self._chosen is None or DrawingPart(self._chosen.cluster) not in self._parts:
+            return next(iter(self._parts), None)
+        is_removed = self.selectable and self._chosen not in self.selectable
+        return DrawingPart(self._chosen.cluster) if is_removed else self._chosen
 
     def show_drawing(self, drawing: Drawing, most_lines: int) -> None:
         """Show a drawing in at most `most_lines` lines, skipping the layout if nothing has changed."""
@@ -97,23 +103,30 @@ class NetworkMap(Lines):
 
     def filter_by(self, pattern: str) -> str:
         """Select the first cluster or organization whose name matches `pattern`."""
-        parts = [part for part in self._picture.places if is_match(part.organization or part.cluster, pattern)]
+        parts = [part for part in self._parts if is_match(part.organization or part.cluster, pattern)]
         if pattern and parts:
             self._select(parts[0])
             self._draw(has_focus=True)
-        return f"{len(parts)} of {len(self._picture.places)}"
+        return f"{len(parts)} of {len(self._parts)}"
 
     def _select(self, part: DrawingPart) -> None:
         self._chosen = part
         self._draw()
         self.post_message(self.Selected())
 
+    def select_or_open(self, part: DrawingPart) -> None:
+        """Select a part that the user clicked, or open it if they had already selected it."""
+        if part == self._chosen:
+            self.action_open()
+        else:
+            self._select(part)
+
     def action_move(self, by: int) -> None:
-        self._step(list(self._picture.places), self.selected, by)
+        self._step(self._parts, self.selected, by)
 
     def action_move_across(self, by: int) -> None:
         if self.selected is not None:
-            clusters = [part for part in self._picture.places if part.organization is None]
+            clusters = [part for part in self._parts if part.organization is None]
             self._step(clusters, DrawingPart(self.selected.cluster), by)
 
     def _step(self, parts: list[DrawingPart], current: DrawingPart | None, by: int) -> None:
@@ -128,6 +141,8 @@ class NetworkMap(Lines):
     def on_click(self, event: events.Click) -> None:
         offset = event.get_content_offset(self)
         part = self._picture.find_part(offset.x, offset.y) if offset is not None else None
-        if part is not None:
-            self._select(part)
+        if part is None:
+            return
+        self._select(part)
+        if part.organization or not self.selectable or event.chain > 1:  # a cluster shows its details first
             self.action_open()

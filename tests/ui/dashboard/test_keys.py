@@ -63,12 +63,12 @@ async def go_to(pilot: Pilot, query: str) -> None:
 
 async def test_slash_filters_tables():
     async with dashboard(Played(checked())) as (pilot, _):
-        await press(pilot, "5")
-        shown = pilot.app.screen.query_one("#place-table", DataTable)
+        await press(pilot, "3")
+        shown = pilot.app.screen.query_one("#node-table", DataTable)
         before = shown.row_count
         await press(pilot, "slash", *"carrier", "enter")
         keys_left = {row.key.value for row in shown.ordered_rows}
-        assert "west" in keys_left and len(keys_left) < before
+        assert len(keys_left) == 1 < before
         assert shown.has_focus
         await press(pilot, "escape")
         assert shown.row_count == before
@@ -143,7 +143,7 @@ async def test_row_keys_show_yaml_state_and_logs(key, tab):
         assert isinstance(pilot.app.screen, ObjectScreen)
         assert pilot.app.screen.query_one(ContentSwitcher).current == tab
         await press(pilot, "escape", "colon", "escape")
-        await press(pilot, "5", "home", "down", "enter", key)  # the first row is a release: its workload is shown
+        await press(pilot, "5", "down", "enter", key)  # the first row is a release: its workload is shown
         assert isinstance(pilot.app.screen, ObjectScreen)
         assert pilot.app.screen.subject.kind == "Job"
 

@@ -1,7 +1,6 @@
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
-from bevel_tui.ui.dashboard.overview_tabs import OverviewTabs
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from tests.stories import T0
 from tests.ui.dashboard.dashboard_driver import drawn
@@ -26,6 +25,7 @@ async def test_a_link_test_shows_the_clusters_results_with_their_age() -> None:
         await settle(pilot)
         assert "Checked from  this machine  east " in picture(pilot.app)
         now += 40
-        tabs = pilot.app.screen.query_one(OverviewTabs)
-        tabs.draw_footnote()
-        assert tabs.border_subtitle == "checked 40 s ago, links tested 40 s ago"
+        for key in ("2", "escape"):
+            await pilot.press(key)
+            await drawn(pilot, source, 2)
+            assert "checked 40 s ago, links tested 40 s ago" in picture(pilot.app)

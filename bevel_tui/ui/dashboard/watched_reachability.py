@@ -1,0 +1,110 @@
+"""Feeds the reachability screen from the dashboard's watch, and adds the dashboard's keys to its hostnames."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import ClassVar
+
+from textual import on
+from textual.binding import Binding, BindingType
+
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.ui.base import close_screens_above
+from bevel_tui.ui.dashboard.action_dialog import offer_actions
+from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT
+from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
+from bevel_tui.ui.dashboard.network_screen import NETWORK_KEYS, NetworkScreen
+from bevel_tui.ui.dashboard.overview_tabs import PLACE_KEYS, describe_check_ages
+from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
+from bevel_tui.ui.deployment.reachability_screen import ReachabilityScreen
+from bevel_tui.ui.widgets.copy_dialog import CopyDialog
+from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.views.dashboard.node_rows import list_node_rows
+from bevel_tui.views.host_rows import HostRow
+from bevel_tui.views.objects import ScreenSubject
+
+
+class WatchedReachability(ReachabilityScreen, NetworkScreen):
+    """The reachability screen on top of `dashboard`."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        *PLACE_KEYS,
+        *(replace(binding, show=binding.id == "dashboard.test") for binding in NETWORK_KEYS),
+        *(replace(binding, show=binding.id in ("dashboard.act", "dashboard.logs")) for binding in INSPECT),
+        Binding("u", "problems", "Problems", id="dashboard.filter", tooltip="Show only problems, or all hosts"),
+        Binding("v", "every", "All checks", id="dashboard.all-checks", tooltip="List every check"),
+        COPY,
+    ]
+
+    def __init__(self, dashboard: NetworkScreen, tools: CliCallbacks | None) -> None:
+        super().__init__(dashboard.source, tools)
+        self._dashboard = dashboard
+        self._workloads_by_host: dict[str, ScreenSubject | None] = {}
+
+    def redraw(self) -> None:
+        super().redraw()
+        panel = self.query_one(ReachabilityPanel)
+        ages = describe_check_ages(self.source)
+        if (panel.border_subtitle or "") != ages:
+            panel.border_subtitle = ages
+
+    def draw(self, snapshot: Snapshot) -> None:
+        nodes = list_node_rows(snapshot, self.source.overview, self.source.diagnosis)
+        self._workloads_by_host = {each.host: node.workload for node in nodes for each in node.endpoints if each.host}
+        self.show_checks(snapshot.checks)
+
+    @on(Lines.Resized)
+    def _wrap_answer(self) -> None:
+        self.show_checks(self._checks)
+
+    @property
+    def _row(self) -> HostRow | None:
+        return self.query_one(ReachabilityPanel).selected if self.is_mounted else None
+
+    def get_selected_network_name(self) -> str:
+        return self._dashboard.get_selected_network_name()
+
+    def selected_subject(self) -> ScreenSubject | None:
+        """Return the workload of the node behind the selected hostname."""
+        return self._workloads_by_host.get(self._row.host) if self._row is not None else None
+
+    def where(self) -> tuple[str, str | None] | None:
+        return super().where() or self._dashboard.where()
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        if action == "inspect":
+            return self.selected_subject() is not None
+        if action in ("act", "copy") and self._row is None:
+            return False
+        return super().check_action(action, parameters)
+
+    def action_act(self) -> None:
+        """Offer the fixes for the root cause of the hostname's problem. Without one, offer to rerun the checks."""
+        row = self._row
+        if row is None:
+            return
+        diagnosis = self.source.diagnosis
+        causes = (diagnosis.chain(finding)[-1] for finding in diagnosis.findings if finding.name == row.host)
+        target = next(causes, ScreenSubject(row.cluster, "Host", None, row.host))
+        if isinstance(target, Finding) or self.source.actions(target) or not self.check_action("menu", ()):
+            offer_actions(self, self.source, target)
+        else:
+            self.action_menu()
+
+    def action_copy(self) -> None:
+        """Copy the hostname, or the command that fixes its problem."""
+        row = self._row
+        if row is not None:
+            command = row.problem.command if row.problem is not None else None
+            texts = [text for text in (row.host, command) if text] or [row.answer]
+            self.app.push_screen(CopyDialog(*((text, text) for text in texts)))
+
+    def action_tab(self, name: str) -> None:
+        if name != "checks":
+            close_screens_above(self.app, self._dashboard)
+            self._dashboard.action_tab(name)
+
+    def action_test_paths(self) -> None:
+        """Let the dashboard run the test, so that it continues when the user goes back."""
+        self._dashboard.action_test_paths()

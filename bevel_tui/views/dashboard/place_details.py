@@ -1,0 +1,98 @@
+"""Describe the cluster or organization that is selected in the dashboard's map.
+
+A small map shows only the names of clusters, so the details also list the selected cluster's organizations.
+"""
+
+from __future__ import annotations
+
+from rich.cells import cell_len
+
+from bevel_tui.views.drawing import DrawingPart, RenderedDrawing
+from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
+from bevel_tui.views.state_labels import Line, plural, style, word
+from bevel_tui.views.text_width import Canvas, wrap
+
+PlaceRow = ClusterRow | OrganizationRow
+#: The name of the row for a cluster's gateway and other shared components. No organization can have it.
+_SHARED = "(gateway)"
+_LABEL_WIDTH = 12
+
+
+def index_places(overview: Overview) -> dict[DrawingPart, PlaceRow]:
+    """Return everything that can be selected: each cluster, followed by its organizations and its gateway."""
+    rows: dict[DrawingPart, PlaceRow] = {}
+    for cluster in overview.clusters:
+        rows[DrawingPart(cluster.cluster)] = cluster
+        for row in cluster.organizations:
+            rows[DrawingPart(cluster.cluster, row.place.organization or _SHARED, row.place.network)] = row
+    return rows
+
+
+def draw_place(rows: dict[DrawingPart, PlaceRow], selected: DrawingPart, canvas: Canvas) -> RenderedDrawing:
+    """Draw a table of the selected cluster, scrolled to the selected row, and the facts about that row below it."""
+    facts: list[Line] = []
+    for label, text in _list_facts(rows[selected]).items():
+        for index, line in enumerate(wrap(Canvas(canvas.width - _LABEL_WIDTH), text) if text else ()):
+            facts.append(((("" if index else label).ljust(_LABEL_WIDTH), "dim"), *line))
+    parts = [part for part in rows if part.cluster == selected.cluster]
+    width = min(canvas.width // 3, max(cell_len(_format_name(part)) for part in parts))
+    room = max(1, canvas.height - len(facts) - 2)
+    top = max(0, parts.index(selected) - room + 1)
+    titles = f"  {'':<{width}}  {'State':<12}{'Pods':<8}{'Releases':<10}Ledger"
+    picture = RenderedDrawing([canvas.fit((titles, "dim"))], {})
+    for number, part in enumerate(parts[top : top + room], start=1):
+        name = canvas.column(_format_name(part), width)
+        label = ("> ", (name, "match")) if part == selected else ("  ", (name, ""))
+        picture.places[part] = (range(number, number + 1), range(canvas.width))
+        picture.lines.append(canvas.fit(*label, "  ", *_draw_figures(rows[part], canvas)))
+    more = f" {len(parts) - room} more ──" if len(parts) > room else ""
+    picture.lines.extend([((more.rjust(canvas.width, "─"), "dim"),), *facts])
+    return picture
+
+
+def _format_name(part: DrawingPart) -> str:
+    return f"  {part.organization}" if part.organization else part.cluster
+
+
+def _draw_figures(row: PlaceRow, canvas: Canvas) -> Line:
+    organizations = row.organizations if isinstance(row, ClusterRow) else (row,)
+    pods = _format_ratio(*(one.pods for one in organizations))
+    releases = _format_ratio(*(one.releases for one in organizations))
+    ledger = row.ledger_text if isinstance(row, OrganizationRow) else ""
+    state = (f"{word(row.state):<10}", style(row.state))
+    return canvas.fit(canvas.sign(row.state), state, f"{pods:<8}{releases:<10}{ledger}")
+
+
+def _format_ratio(*pairs: tuple[int, int]) -> str:
+    """Add up (ready, total) pairs and format the result as ``ready/total``, or ``-`` if the total is 0."""
+    ready = sum(pair[0] for pair in pairs)
+    total = sum(pair[1] for pair in pairs)
+    return f"{ready}/{total}" if total else "-"
+
+
+def _list_facts(row: PlaceRow) -> dict[str, str]:
+    if isinstance(row, OrganizationRow):
+        counts = ((row.errors, "error"), (row.warnings, "warning"))
+        return {
+            "Network": row.place.network,
+            "Namespace": ", ".join(row.place.namespaces),
+            "Findings": ", ".join(plural(count, name) for count, name in counts if count),
+        }
+    nodes = f"{_format_ratio(row.nodes)} Kubernetes nodes ready" if row.nodes[1] else ""
+    return {
+        "Problem": row.note,
+        "Context": row.context,
+        "Kubernetes": ", ".join(filter(None, (row.version, nodes))),
+        "Gateway": ", ".join(row.addresses),
+        "Checks": _summarize_checks(row),
+    }
+
+
+def _summarize_checks(row: ClusterRow) -> str:
+    counts = {"DNS": row.dns, "connections": row.reach, "between clusters": row.matrix}
+    failed = sum(tested - passed for passed, tested in counts.values())
+    phrases = [f"{failed} failed"] if failed else []
+    phrases += [f"{name} {_format_ratio(pair)}" for name, pair in counts.items() if pair[1]]
+    if row.untested:
+        phrases.append(f"{row.untested} not tested")
+    return ", ".join(phrases)
