@@ -54,6 +54,7 @@ from bevel_tui.plan.decide.proposal import Planner, make_caching_planner
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory, list_stopped_presets
+from bevel_tui.records.chain_reading import ChainReading
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
@@ -75,6 +76,8 @@ _HEAD_START_SECONDS = 1.0
 _MAX_CONCURRENT_LISTS = 12
 #: timeout in seconds for comparing all clusters with their releases
 _COMPARISON_TIMEOUT = 30.0
+#: timeout in seconds for the metrics API, so that a lost cluster does not hold up the others
+_METRICS_TIMEOUT = 10.0
 
 
 @dataclass(slots=True, kw_only=True)
@@ -375,10 +378,18 @@ class Watching:
         """Return a namespace's PodMetrics, or an empty list if the metrics API is unavailable or the user may not read
         it.
         """
-        try:
-            return list(await self._find_client(cluster).list("metrics.k8s.io/v1beta1", "PodMetrics", namespace))
-        except (ApiError, BevelError):
-            return []
+        path = f"/apis/metrics.k8s.io/v1beta1/namespaces/{namespace}/pods"
+        with contextlib.suppress(ApiError, BevelError):
+            async with limit_time(_METRICS_TIMEOUT):
+                response = await self._find_client(cluster).request("GET", path)
+                return list(response.get("items") or ())
+        return []
+
+    async def sample_chains(self, get_snapshot: Callable[[], Snapshot], record: Callable[[ChainReading], None]) -> None:
+        """Pass the counters of the snapshot's chains to `record` every few seconds, until cancelled."""
+        from bevel_tui.operations.watch.pulse_sampler import PulseSampler
+
+        await PulseSampler(self._find_client, record).run(get_snapshot)
 
     def _find_client(self, cluster: str) -> KubeClient:
         for feed in self._list_shown_feeds():

@@ -79,6 +79,11 @@ class Handler:
         await self._cluster.kubelets.prepare(target)
         if resource == "nodes/proxy":
             return _json_response(self._cluster.kubelets.summarize(target.name or "", path))
+        if (target.group, target.version, resource) == ("metrics.k8s.io", "v1beta1", "pods") and verb in {
+            "get",
+            "list",
+        }:
+            return _json_response(self._cluster.kubelets.report_pod_metrics(target.namespace, target.name))
         return await ResourceRequest(self._cluster, request, target, verb, user).answer()
 
     async def _handle_non_resource_path(self, request: web.BaseRequest, path: str, user: User) -> web.StreamResponse:

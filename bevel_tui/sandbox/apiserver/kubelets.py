@@ -1,11 +1,12 @@
 """Simulates what kubelets report: their Leases, and their summaries of CPU, memory and volume usage.
 
-Both are computed only when a client reads them, so an idle sandbox does no work.
+The metrics API serves the same figures. All are computed only when a client reads them, so an idle sandbox does no work.
 """
 
 from __future__ import annotations
 
 import asyncio
+import random
 import time
 from collections.abc import Callable
 from datetime import UTC, datetime
@@ -19,10 +20,12 @@ from bevel_tui.sandbox.apiserver.verbs import Api, Write
 _LEASES = "kube-node-lease"
 #: how many seconds the API server waits for a connection to a kubelet
 _DIAL_TIMEOUT = 30.0
-#: the resource usage of an idle container
+#: the resource usage of a container without requests
 _IDLE_CORES = 0.02
 _IDLE_BYTES = 16 << 20
 _INODES = 65536
+#: seconds between two measurements, as in metrics-server's manifest
+_RESOLUTION = 15
 
 
 class Kubelets:
@@ -68,6 +71,33 @@ class Kubelets:
         nanocores = sum(container["cpu"]["usageNanoCores"] for pod in stats for container in pod["containers"])
         return {"node": {"nodeName": machine, "cpu": {"usageNanoCores": nanocores}}, "pods": stats}
 
+    def report_pod_metrics(self, namespace: str | None, name: str | None) -> MutableObject:
+        """Return a pod's PodMetrics, or a list of them if `name` is None. Raise ApiRefusal(404) if the pod has none."""
+        pods = map(Pod, self._api.store.collection("pods").all(namespace))
+        measured = [pod for pod in pods if pod.phase == "Running" and pod.pod_spec.node_name not in self.lost]
+        items = [self._describe_metrics(pod) for pod in measured if name in {None, pod.name}]
+        if name is None:
+            return {"kind": "PodMetricsList", "apiVersion": "metrics.k8s.io/v1beta1", "metadata": {}, "items": items}
+        if not items:
+            raise not_found("pods", "metrics.k8s.io", name)
+        return {"kind": "PodMetrics", "apiVersion": "metrics.k8s.io/v1beta1", **items[0]}
+
+    def _describe_metrics(self, pod: Pod) -> MutableObject:
+        containers = []
+        for stats in self._describe_pod(pod)["containers"]:
+            usage = {
+                "cpu": f"{stats['cpu']['usageNanoCores']}n",
+                "memory": f"{stats['memory']['workingSetBytes'] >> 10}Ki",
+            }
+            containers.append({"name": stats["name"], "usage": usage})
+        measured_at = datetime.fromtimestamp(time.time() // _RESOLUTION * _RESOLUTION, UTC)
+        return {
+            "metadata": {"name": pod.name, "namespace": pod.namespace},
+            "timestamp": f"{measured_at:%Y-%m-%dT%H:%M:%SZ}",
+            "window": f"{_RESOLUTION}s",
+            "containers": containers,
+        }
+
     def _find_machine(self, target: RequestTarget) -> str | None:
         if (target.plural, target.subresource) == ("nodes", "proxy"):
             return target.name
@@ -94,7 +124,7 @@ class Kubelets:
         claims = filter(None, (volume.text("persistentVolumeClaim", "claimName") for volume in pod.pod_spec.volumes))
         return {
             "podRef": {"name": pod.name, "namespace": pod.namespace, "uid": pod.uid},
-            "containers": [_describe_container(spec, is_starved=is_starved) for spec in pod.pod_spec.containers],
+            "containers": [_describe_container(pod, spec, is_starved=is_starved) for spec in pod.pod_spec.containers],
             "volume": [self._describe_volume(pod, claim) for claim in claims],
         }
 
@@ -113,7 +143,11 @@ class Kubelets:
         }
 
 
-def _describe_container(container: ContainerSpec, *, is_starved: bool) -> MutableObject:
-    cores = (is_starved and number(container.limits.get("cpu"))) or _IDLE_CORES
-    memory = {"workingSetBytes": _IDLE_BYTES, "rssBytes": _IDLE_BYTES}
+def _describe_container(pod: Pod, container: ContainerSpec, *, is_starved: bool) -> MutableObject:
+    """Make up a usage that varies around half of the container's requests."""
+    noise = random.Random(f"{pod.uid}/{container.name}/{time.time() // _RESOLUTION}")  # noqa: S311
+    usual_cores = (number(container.requests.get("cpu")) or 0) * noise.uniform(0.3, 0.7) or _IDLE_CORES
+    cores = (is_starved and number(container.limits.get("cpu"))) or usual_cores
+    used_bytes = int((number(container.requests.get("memory")) or 0) * noise.uniform(0.55, 0.6)) or _IDLE_BYTES
+    memory = {"workingSetBytes": used_bytes, "rssBytes": used_bytes}
     return {"name": container.name, "cpu": {"usageNanoCores": int(cores * 1e9)}, "memory": memory}

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import copy
-from collections.abc import AsyncGenerator, AsyncIterator
+from collections.abc import AsyncGenerator, AsyncIterator, Callable
 from dataclasses import replace
 from pathlib import Path
 from types import TracebackType
@@ -16,6 +16,7 @@ from typing import Any
 
 from bevel_tui.network.load import load as read
 from bevel_tui.network.model import Network
+from bevel_tui.records.chain_reading import ChainReading
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerMetrics, Snapshot
@@ -219,6 +220,7 @@ class Played:
         #: the pod and the container of each log that was followed
         self.followed: list[tuple[str, str]] = []
         self.pod_metrics: list[dict[str, Any]] = []
+        self.readings: list[ChainReading] = []
         self.lines = ("starting", "\x1b[31mred?\x1b[0m", "ready")
 
     async def __aenter__(self) -> Played:
@@ -252,6 +254,10 @@ class Played:
 
     async def read_pod_metrics(self, cluster: str, namespace: str) -> list[dict[str, Any]]:
         return self.pod_metrics
+
+    async def sample_chains(self, get_snapshot: object, record: Callable[[ChainReading], None]) -> None:
+        for reading in self.readings:
+            record(reading)
 
     async def logs(
         self,

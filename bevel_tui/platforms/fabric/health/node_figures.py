@@ -20,6 +20,8 @@ from bevel_tui.records.snapshot import LedgerMetrics, RequestCounts, RequestStep
 
 _LENGTH = "ledger_blockchain_height"
 _PEERS = "gossip_membership_total_peers_known"
+#: Only peers have this counter, and only after their first commit since they started [core/ledger/kvledger/metrics.go]
+_TRANSACTIONS = "ledger_transaction_count"
 _RAFT = tuple(f"consensus_etcdraft_{name}" for name in ("is_leader", "active_nodes", "cluster_size"))
 #: an orderer that has become a follower still reports its last Raft metrics [orderer/common/multichannel/metrics.go]
 _RELATION = "participation_consensus_relation"
@@ -45,11 +47,17 @@ def read_page(page: str, node: LedgerMetrics = UNNAMED) -> list[LedgerMetrics]:
     by_channel: dict[str, dict[str, int]] = {}
     for sample in read_samples(page, _LENGTH, _PEERS, _RELATION, *_RAFT):
         by_channel.setdefault(sample.labels.get("channel", ""), {})[sample.name] = sample.value
+    committed = {channel: 0 for channel, numbers in by_channel.items() if _PEERS in numbers}
+    for sample in read_samples(page, _TRANSACTIONS):
+        if sample.has_labels(validation_code="VALID"):
+            channel = sample.labels.get("channel", "")
+            committed[channel] = committed.get(channel, 0) + sample.value
     all_figures = []
     for channel, numbers in sorted(by_channel.items()):
         raft = [numbers[name] for name in _RAFT if name in numbers and numbers.get(_RELATION) != _FOLLOWER]
         if _LENGTH in numbers or raft:
-            all_figures.append(build_channel_metrics(node, channel, numbers.get(_LENGTH), numbers.get(_PEERS), raft))
+            figures = build_channel_metrics(node, channel, numbers.get(_LENGTH), numbers.get(_PEERS), raft)
+            all_figures.append(replace(figures, committed=committed.get(channel)))
     return all_figures
 
 
