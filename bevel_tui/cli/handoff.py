@@ -40,7 +40,7 @@ _bundle = click.argument("bundle", type=click.Path(path_type=Path))
     metavar="ORG",
     multiple=True,
     required=True,
-    help="Organization that receives the bundle. Repeatable.",
+    help="Organization that receives the handoff bundle. Repeatable.",
 )
 @click.option(
     "--file",
@@ -49,7 +49,7 @@ _bundle = click.argument("bundle", type=click.Path(path_type=Path))
     "output",
     type=options.PlaceOrFormat(),
     metavar="FILE",
-    help="Bundle file to write. Default: NETWORK-for-ORG.handoff.yaml in the current folder.",
+    help="Handoff bundle file to write. Default: NETWORK-for-ORG.handoff.yaml in the current folder.",
 )
 @options.kubeconfig
 def export_bundle(preset: str | None, receivers: tuple[str, ...], output: Path | None, kubeconfig: str | None) -> None:
@@ -63,7 +63,7 @@ def export_bundle(preset: str | None, receivers: tuple[str, ...], output: Path |
     _write_lines(*_describe_bundle(bundle), f"written to {path}")
     if bundle.pending:
         _write_lines(
-            "Export again when the remaining material is ready. The next bundle will also include this material."
+            "Export again when the remaining material is ready. The next handoff bundle will also include this material."
         )
     _write_lines("Send the file. Give the recipient the digest over a separate channel, such as a phone call.")
 
@@ -74,7 +74,7 @@ def export_bundle(preset: str | None, receivers: tuple[str, ...], output: Path |
 @click.option(
     "--digest",
     metavar="SHA256",
-    help="Digest that you received from the sender. bevel-tui rejects bundles with a different digest.",
+    help="Digest that you received from the sender. bevel-tui rejects handoff bundles with a different digest.",
 )
 @click.option(
     "--allow-destructive",
@@ -108,7 +108,7 @@ def import_bundle(
     if import_result.changed:
         _write_lines(f"imported into {targets}")
     else:
-        _write_lines(f"nothing new: the bundle is already stored in {targets}")
+        _write_lines(f"nothing new: the handoff bundle is already stored in {targets}")
     _write_lines("A waiting deployment continues automatically. To start a deployment: bevel-tui deploy --preset FILE")
 
 
@@ -120,14 +120,14 @@ def show_bundle(preset: str | None, bundle: Path) -> None:
     opened_bundle = api.open_bundle(bundle, options.load_network(preset) if preset is not None else None)
     _write_lines(*_describe_bundle(opened_bundle, values=True))
     if preset is not None:
-        _write_lines("Your plan needs everything in this bundle.")
+        _write_lines("Your plan needs everything in this handoff bundle.")
 
 
 def _describe_bundle(bundle: Bundle, *, values: bool = False) -> list[str]:
     from bevel_tui.records.preset_problem import printable
 
     lines = [
-        f"Bundle for network {printable(bundle.network)} ({printable(bundle.platform)})",
+        f"Handoff bundle for network {printable(bundle.network)} ({printable(bundle.platform)})",
         f"  from {printable(', '.join(bundle.senders))} to {printable(', '.join(bundle.receivers))}, created "
         f"{bundle.created:%Y-%m-%d %H:%M:%S} UTC",
     ]

@@ -43,7 +43,9 @@ async def find_address(fact: ClusterFact, cluster: str, client: ClusterClient, p
         node_ips = await node_addresses(client)
         if node_ips:
             return node_ips[0]
-        raise BevelError(Code.STEP_FAILED, f"no node in cluster {cluster} has an IPv4 address", remedy=ADDRESS_REMEDY)
+        raise BevelError(
+            Code.STEP_FAILED, f"no Kubernetes node in cluster {cluster} has an IPv4 address", remedy=ADDRESS_REMEDY
+        )
     gateway_addresses = await read_gateway_addresses(client, find_gateway(plan.steps, cluster))
     ipv4_addresses = choose_addresses([address for address in gateway_addresses if is_ipv4(address)])
     if ipv4_addresses:

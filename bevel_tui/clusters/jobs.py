@@ -208,7 +208,7 @@ class _PodWait:
                 self._reset_timeout(autoscaling.PROVISIONING)
             elif decision == "refuses":
                 raise self._fail(
-                    f"the pod cannot be scheduled, and the autoscaler is not adding a node: {event.message}"
+                    f"the pod cannot be scheduled, and the autoscaler is not adding a Kubernetes node: {event.message}"
                 )
 
     async def _watch_rejections(self) -> None:

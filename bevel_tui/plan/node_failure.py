@@ -22,7 +22,7 @@ from bevel_tui.records.steps import ReleaseStep
 
 SPREAD = Correction("spread", "Redundant pods can share a Kubernetes node and fail together.")
 SECOND_SERVER = Correction(
-    "second-chaincode-server", "A chaincode stops if the machine that runs its only server fails."
+    "second-chaincode-server", "A chaincode stops if the Kubernetes node that runs its only server fails."
 )
 
 #: the label that holds a chaincode server's release name, because only pods of the same server can replace each other

@@ -32,7 +32,7 @@ VERSION = "1.0.0"
 behaviours = {NAME: describe_pods(VERSION)}
 
 _MORE_BUDGETS = Correction(
-    "more-budgets", "A drain can stop all peers, members or chaincode servers of an organization at once."
+    "more-budgets", "A drain can stop all peers, member nodes or chaincode servers of an organization at once."
 )
 
 #: set on the pods that bevel-tui starts itself

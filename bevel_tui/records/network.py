@@ -163,7 +163,7 @@ class Cluster(Model):
     gateway_service: Literal["LoadBalancer", "NodePort"] = Field(
         "LoadBalancer",
         description="Type of the installed gateway's Service. With `NodePort`, your own router or load balancer forwards the "
-        "gateway's ports from `gateway_address` to the nodes. `bevel-tui plan` lists the ports.",
+        "gateway's ports from `gateway_address` to the Kubernetes nodes. `bevel-tui plan` lists the ports.",
     )
     gateway_address: IPv4 | DnsName | None = Field(
         None,
@@ -179,7 +179,7 @@ class Cluster(Model):
         None,
         description=(
             "Static public IPv4 address of this cluster (Indy only). Default: the address of the gateway's "
-            "Service, or the address of a node if there is no gateway."
+            "Service, or the address of a Kubernetes node if there is no gateway."
         ),
     )
     dns: DnsMode | None = Field(None, description="DNS mode for this cluster. Overrides dns.mode.")
@@ -365,7 +365,7 @@ class Vault(Model):
 class Placement(Model):
     """Controls which Kubernetes nodes the pods can run on."""
 
-    node_selector: dict[str, str] = Field({}, description="Labels that a node must have.")
+    node_selector: dict[str, str] = Field({}, description="Labels that a Kubernetes node must have.")
     tolerations: tuple[Toleration, ...] = Field((), description="Taints that the pods tolerate.", max_length=50)
 
 
@@ -382,7 +382,7 @@ class Probe(Model):
     )
     admission: bool = Field(
         True,
-        description="Whether to check each cluster's policies, quotas, nodes, storage and load balancer before the first change.",
+        description="Whether to check each cluster's policies, quotas, Kubernetes nodes, storage and load balancer before the first change.",
     )
     image: Text = Field(
         "ghcr.io/hyperledger/bevel-alpine:latest",
@@ -514,7 +514,7 @@ class Network(Model):
         description="The Kubernetes clusters."
     )
     organizations: tuple[Organization, ...] = Field(
-        description="The members of the network. The first member is the founder."
+        description="The organizations of the network. The first one is the founder."
     )
     dns: Dns = Field(Dns(), description="How the DNS records for the clusters' domains are created.")
     exposure: Exposure = Field(

@@ -167,7 +167,7 @@ class PodSettings(Model):
         {}, description="Additional labels for the pods and their workloads."
     )
     annotations: dict[Key, str] = Field({}, description="Additional annotations for the pods.")
-    node_selector: dict[str, str] = Field({}, description="Labels that a node must have.")
+    node_selector: dict[str, str] = Field({}, description="Labels that a Kubernetes node must have.")
     tolerations: Annotated[tuple[Toleration, ...], Field(max_length=50)] | None = Field(
         None, description="Taints that the pods tolerate."
     )
@@ -204,7 +204,7 @@ class Pods(PodSettings):
     disruption_budget: bool | None = Field(
         None,
         description="Whether a PodDisruptionBudget protects the quorum. Default: true with `defaults: 2026`, unless "
-        "the cluster has only one node.",
+        "the cluster has only one Kubernetes node.",
     )
     network_policy: bool | None = Field(
         None,

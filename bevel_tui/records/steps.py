@@ -108,7 +108,7 @@ class ClusterFact:
         if self.what == "server":
             return "{cluster: server}"
         if self.what in ("gateway-address", "node-address"):
-            holder = "the gateway" if self.what == "gateway-address" else "a node"
+            holder = "the gateway" if self.what == "gateway-address" else "a Kubernetes node"
             cluster_note = f" of {self.cluster}" if self.cluster else ""
             return f"{{cluster: address of {holder}{cluster_note}}}"
         return f"{{cluster: {self.what} of StorageClass {self.storage_class or '(default)'}}}"
@@ -514,7 +514,7 @@ class AddressStep(Step):
     @property
     def forwarding_targets(self) -> str:
         """A description of the machines that serve the node ports."""
-        return "the nodes that run a gateway pod" if self.is_traffic_local else "any node"
+        return "the Kubernetes nodes that run a gateway pod" if self.is_traffic_local else "any Kubernetes node"
 
     @property
     def annotated_service(self) -> ObjectRef:

@@ -16,7 +16,7 @@ MENU = {
     "back_up": ("B", "Back up keys, genesis and certificates"),
     "close": ("C", "Close: replace insecure defaults"),
     "restore": ("U", "Restore an organization from a backup"),
-    "destroy": ("D", "Destroy: stop or remove it"),
+    "destroy": ("D", "Stop or remove it"),
 }
 
 

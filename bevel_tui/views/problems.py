@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.events import RunFinished
     from bevel_tui.records.findings import Finding
 
-_EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command destroys data."}
+_EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command deletes data."}
 #: how many affected places to list, and their maximum total width; the rest are only counted
 _NAMED_PLACES = 6
 _PLACES_WIDTH = 90

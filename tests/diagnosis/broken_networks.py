@@ -267,7 +267,7 @@ BROKEN: tuple[Broken, ...] = (
         "pod copy -o 'jsonpath={.spec.nodeName}'); kubectl cordon $node; k scale statefulset archive "
         "--replicas=1; k wait --for=condition=PodScheduled pod/archive-0 --timeout=120s || sleep 1; kubectl "
         "uncordon $node",
-        r"pod copy is using it on another node",
+        r"pod copy is using it on another Kubernetes node",
         "pod/archive-0",
     ),
     Broken(

@@ -113,12 +113,12 @@ def test_free_space_contradicts_an_old_log_line():
 def test_unexplained_stall_says_what_was_ruled_out_and_restarts_nothing():
     (unmeasured,) = diagnose(read("besu-starved")).roots
     assert unmeasured.facts.details == (
-        "Ruled out: a crashed or hung node. Not measured: CPU, memory, disk space and machine failure.",
+        "Ruled out: a crashed or hung node. Not measured: CPU, memory, disk space and Kubernetes node failure.",
     )
     assert any("Broken pipe" in line for line in unmeasured.evidence)
     diagnosis = diagnose(measure(read("besu-starved"), "east"))
     assert diagnosis.roots[0].facts.details == (
-        "Ruled out: a crashed or hung node, CPU, memory, disk space and machine failure.",
+        "Ruled out: a crashed or hung node, CPU, memory, disk space and Kubernetes node failure.",
     )
     assert {finding.effect for finding in diagnosis.findings} == {"reads"}
 

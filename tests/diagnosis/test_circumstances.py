@@ -157,7 +157,7 @@ def test_failed_snapshot_explains_the_claim_restored_from_it():
     ("objects", "advice"),
     [
         (build.unscheduled("0/1 nodes are available: 1 node(s) didn't satisfy existing pods anti-affinity rules."), "in their workload"),
-        ({"Pod": [build.pod(phase="Failed", message='forbidden sysctl: "net.a" not allowed with host net enabled')]}, "on the node instead"),
+        ({"Pod": [build.pod(phase="Failed", message='forbidden sysctl: "net.a" not allowed with host net enabled')]}, "on the Kubernetes node instead"),
     ],
 )  # fmt: skip
 def test_remedy_names_the_side_that_must_change(objects, advice):

@@ -105,7 +105,7 @@ def test_other_ports_do_not_conflict():
 def test_a_conflict_names_the_holder_and_both_remedies():
     problem = check_load_balancer(make_facts("k3s", **K3S)).problem
     assert problem.cause == (
-        "Service kube-system/traefik uses ports 80, 443 on every node, so ServiceLB cannot publish the gateway"
+        "Service kube-system/traefik uses ports 80, 443 on every Kubernetes node, so ServiceLB cannot publish the gateway"
     )
     assert problem.remedy == (
         "If nothing needs Traefik, start k3s with `--disable traefik`. Otherwise, set `gateway_service: NodePort` and "

@@ -255,7 +255,7 @@ def test_a_snapshot_without_traces_points_to_the_forwarder_and_leaves_other_hops
 
 def test_a_timeout_between_ready_pods_names_both_machines():
     assert diagnose(load(SNAPSHOTS["fabric-chaincode-on-other-machine"])).roots[0].cause == (
-        "Connections from carrier/peer0 on machine west to pod cc-assets-65d4454ddd-dtvf9 on west2 get no response, "
+        "Connections from carrier/peer0 on Kubernetes node west to pod cc-assets-65d4454ddd-dtvf9 on west2 get no response, "
         "although both pods are ready."
     )
 

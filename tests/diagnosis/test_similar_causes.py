@@ -157,7 +157,7 @@ def test_only_an_early_memory_kill_suggests_open_files(image: str, seconds: int,
     [
         ("NodeWithImpairedVolumes", "", "Repair the nodes"),
         ("dedicated", "", "placement.tolerations"),
-        ("dedicated", ", 2 node(s) didn't match node selector", "some nodes have a taint"),
+        ("dedicated", ", 2 node(s) didn't match node selector", "some Kubernetes nodes have a taint"),
         ("node-role.kubernetes.io/control-plane", ", 2 node(s) didn't match node selector", "placement.node_selector"),
     ],
 )
@@ -169,7 +169,7 @@ def test_not_every_taint_should_be_tolerated(taint: str, other_reason: str, expe
 
 @pytest.mark.parametrize(
     ("source", "expected"),
-    [({"hostPath": {"path": "/opt/a"}}, "/opt/a on the node"), ({"configMap": {"name": "a"}}, "defaultMode"), ({"emptyDir": {}}, "runAsUser")],
+    [({"hostPath": {"path": "/opt/a"}}, "/opt/a on the Kubernetes node"), ({"configMap": {"name": "a"}}, "defaultMode"), ({"emptyDir": {}}, "runAsUser")],
 )  # fmt: skip
 def test_the_volume_decides_how_access_is_granted(source: dict[str, Any], expected: str) -> None:
     given = build.crashing("failed to open /files/a: permission denied")
@@ -461,7 +461,7 @@ def test_gateway_that_lacks_the_proxy_header_is_quoted():
 
 
 def test_image_that_may_not_be_pulled_is_called_missing():
-    assert "is not on its node" in describe_cluster(build.waiting_container("ErrImageNeverPull", ""))
+    assert "is not on its Kubernetes node" in describe_cluster(build.waiting_container("ErrImageNeverPull", ""))
 
 
 def test_nodes_without_free_storage_need_more_of_it():

@@ -67,7 +67,7 @@ async def test_node_ports_survive_a_new_node_and_a_stop(tmp_path):
         events = await run(api.deploy, make_pair("besu", "haproxy", *settings))
         (notice,) = list_forwarding(events, is_effect=False)
         assert notice.startswith(
-            f"Forward TCP 80 -> 32000, 15010 -> 31010 from {EAST} to the nodes that run a gateway pod in cluster east: "
+            f"Forward TCP 80 -> 32000, 15010 -> 31010 from {EAST} to the Kubernetes nodes that run a gateway pod in cluster east: "
             "east-node-1 (10.0.0.1)"
         )
 

@@ -77,7 +77,7 @@ def test_charts_get_the_node_ports_and_the_endpoints_stay(gateway):
     assert {port["port"]: port["nodePort"] for port in ports} == plan.step("east/address").node_ports != {}
     assert service["annotations"]["external-dns.alpha.kubernetes.io/target"] == ADDRESS
     assert plan.endpoints == build(make_network(gateway)).endpoints
-    targets = "the nodes that run a gateway pod" if gateway == "haproxy" else "any node"
+    targets = "the Kubernetes nodes that run a gateway pod" if gateway == "haproxy" else "any Kubernetes node"
     assert f"forward to {targets}:" in render.text(plan)
 
 

@@ -67,7 +67,7 @@ def _describe_cluster(cluster: ClusterRow) -> str:
     facts = [
         f"context {cluster.context}",
         "simulated" if cluster.simulated else "",
-        f"{cluster.nodes[0]} of {plural(cluster.nodes[1], 'node')} ready" if cluster.nodes[1] else "",
+        f"{cluster.nodes[0]} of {plural(cluster.nodes[1], 'Kubernetes node')} ready" if cluster.nodes[1] else "",
         f"Kubernetes {cluster.version}" if cluster.version else "",
         cluster.note,
     ]

@@ -41,7 +41,7 @@ def require_resources(engine: Engine, clusters: int, requested_memory: int, inot
         shortages.append(
             f"memory: {engine.name} has {engine.memory / _GIB:.1f} GiB, but {needed_memory / _GIB:.1f} GiB is required"
         )
-        remedies.append(f"Use fewer nodes or clusters, or {_advise_memory(engine, needed_memory // _GIB + 2)}")
+        remedies.append(f"Use fewer ledger nodes or clusters, or {_advise_memory(engine, needed_memory // _GIB + 2)}")
     settings = []
     for name, limit in inotify_limits.items():
         per_cluster, recommended = _INOTIFY[name]

@@ -217,7 +217,7 @@ def save_bundle(bundle: Bundle, path: Path) -> None:
     except OSError as error:
         raise BevelError(
             Code.USAGE,
-            f"The bundle cannot be written to {path}: {error.strerror or error}.",
+            f"The handoff bundle cannot be written to {path}: {error.strerror or error}.",
             remedy="Specify a different file with -o.",
         ) from None
 
@@ -230,13 +230,13 @@ def load_bundle(path: Path) -> Bundle:
     try:
         content = text_files.read_bytes(path, 4 * MAX_BYTES)  # UTF-16 and UTF-32 need more bytes
     except text_files.TooLargeError:
-        raise bundle_error(f"{path} exceeds the bundle size limit of {MAX_BYTES} bytes") from None
+        raise bundle_error(f"{path} exceeds the handoff bundle size limit of {MAX_BYTES} bytes") from None
     except OSError as error:
         raise bundle_error(f"{path} cannot be read: {error.strerror or error}") from None
     return parse_bundle(content, str(path))
 
 
-def parse_bundle(content: bytes, source: str = "the bundle") -> Bundle:
+def parse_bundle(content: bytes, source: str = "the handoff bundle") -> Bundle:
     """Parse a bundle, and check that its format and digests are valid and that it contains no private data.
 
     Raise BevelError(HANDOFF_REFUSED) otherwise. The message never quotes the bundle's content.
@@ -248,22 +248,22 @@ def parse_bundle(content: bytes, source: str = "the bundle") -> Bundle:
         raise bundle_error(f"{source} is not a YAML document: {error.message}{line_note}") from None
     if tree.problems:
         raise bundle_error(
-            f"{source} is not a bundle", *(f"line {tree.line(p.path)}: {p.message}" for p in tree.problems[:10])
+            f"{source} is not a handoff bundle", *(f"line {tree.line(p.path)}: {p.message}" for p in tree.problems[:10])
         )
     if not isinstance(tree.data, Mapping) or tree.data.get("kind") != "Handoff":
-        raise bundle_error(f"{source} is not a bundle: its `kind` is not Handoff")
+        raise bundle_error(f"{source} is not a handoff bundle: its `kind` is not Handoff")
     try:
         # pydantic's strict JSON mode expects lists, but the parser returns tuples.
         bundle = Bundle.model_validate(map_leaves(tree.data, lambda leaf: leaf))
     except ValidationError as error:
         raise bundle_error(
-            f"{source} is a bundle that this version of bevel-tui cannot read",
+            f"{source} is a handoff bundle that this version of bevel-tui cannot read",
             *(f"{'.'.join(map(str, detail['loc'])) or 'document'}: {detail['msg']}" for detail in error.errors()[:10]),
         ) from None
     return check_bundle(bundle, source)
 
 
-def check_bundle(bundle: Bundle, source: str = "the bundle") -> Bundle:
+def check_bundle(bundle: Bundle, source: str = "the handoff bundle") -> Bundle:
     """Return the bundle if its digests match and it contains no private data, or raise BevelError(HANDOFF_REFUSED)."""
     private = []
     for item in bundle.items:
@@ -272,7 +272,7 @@ def check_bundle(bundle: Bundle, source: str = "the bundle") -> Bundle:
         try:
             values = item.values()
         except ValueError as error:
-            raise bundle_error(f"{source} is not a bundle: {item.handoff}: {error}") from None
+            raise bundle_error(f"{source} is not a handoff bundle: {item.handoff}: {error}") from None
         for key, value in values.items():
             private_kind = looks_private(value)
             if private_kind:
@@ -291,7 +291,7 @@ def _decode_public_text(content: bytes, source: str) -> str:
         raise bundle_error(f"{source} {error} (line {error.line})") from None
     encoded = text.encode(errors="replace")
     if len(encoded) > MAX_BYTES:
-        raise bundle_error(f"{source} exceeds the bundle size limit of {MAX_BYTES} bytes")
+        raise bundle_error(f"{source} exceeds the handoff bundle size limit of {MAX_BYTES} bytes")
     private_kind = looks_private(encoded)
     if private_kind:
         raise bundle_error(f"{source} contains data that looks like {private_kind}")
@@ -326,7 +326,7 @@ def item_of(step: HandoffStep, source: Object, private: Iterable[str] = ()) -> I
     if extract(step, item.as_object(), private).content != material.content:
         raise BevelError(
             Code.STEP_FAILED,
-            f"{step.id} would be altered when converted to a bundle.",
+            f"{step.id} would be altered when converted to a handoff bundle.",
             remedy="This is a bug in bevel-tui; please report it and include the types of the values in that object.",
         )
     return item
@@ -341,7 +341,7 @@ def explain_item_mismatch(step: HandoffStep, item: Item, private: Iterable[str] 
     except (BevelError, ValueError) as error:
         return error.message if isinstance(error, BevelError) else str(error)
     if repeated.sha256 != item.sha256:
-        return "it contains data that is not allowed in a bundle, or has the wrong format"
+        return "it contains data that is not allowed in a handoff bundle, or has the wrong format"
     return None
 
 

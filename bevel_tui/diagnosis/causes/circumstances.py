@@ -158,7 +158,7 @@ def _find_node_resolver(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clu
     if not is_service or find_reporting_pod(snapshot, finding).spec.text("dnsPolicy") != "Default":
         return None
     return _describe(
-        "The pod uses its node's DNS server (because of hostNetwork or dnsPolicy), which cannot resolve Service names",
+        "The pod uses its Kubernetes node's DNS server (because of hostNetwork or dnsPolicy), which cannot resolve Service names",
         "Set dnsPolicy: ClusterFirstWithHostNet in the pod spec.",
     )
 
@@ -191,7 +191,7 @@ def _find_memory_shortage(snapshot: ClusterSnapshot, finding: FindingDraft) -> C
     for event in reversed(_list_events_of_kind(snapshot, "Node")):
         if event.reason in NODE_MEMORY and event.subject.name == node_name:
             return _describe(
-                f"Node {node_name} ran out of memory and killed a process ({_quote_event(event)})",
+                f"Kubernetes node {node_name} ran out of memory and killed a process ({_quote_event(event)})",
                 "Compare the memory usage of the node's pods (kubectl top pods -A) with their requests and limits. Give this pod "
                 "a request that covers its usage, and set limits on pods that use much more than they request.",
             )
@@ -206,7 +206,7 @@ def _find_node_warning(snapshot: ClusterSnapshot, finding: FindingDraft) -> Clue
     for event in reversed(_list_events_of_kind(snapshot, "Node") if finding.code.startswith("NODE-") else ()):
         is_unusual = event.type == "Warning" and event.reason not in _HARMLESS_NODE_WARNINGS
         if is_unusual and event.subject.name == finding.name:
-            return _describe(f"Node {finding.name} also reports {_quote_event(event)}")
+            return _describe(f"Kubernetes node {finding.name} also reports {_quote_event(event)}")
     return None
 
 

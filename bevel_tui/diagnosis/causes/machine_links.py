@@ -63,7 +63,7 @@ def _explain_error(
     source = client.pod.pod_spec.node_name
     targets = sorted({server.pod_spec.node_name for server in servers})
     cause = (
-        f"Connections from {client.name} on machine {source} to pod {servers[0].name} on {join_names(targets, most=3)} "
+        f"Connections from {client.name} on Kubernetes node {source} to pod {servers[0].name} on {join_names(targets, most=3)} "
         "get no response, although both pods are ready."
     )
     failure = Observation(
@@ -71,7 +71,7 @@ def _explain_error(
     )
     remedy = _advise_on_suspects(client, servers, int(lost["port"]), _list_suspects(failure, servers, nodes))
     if lost["port"] == "53":  # CoreDNS is also silent while it waits for another name server
-        cause = f"The cluster's DNS on {join_names(targets, most=3)} is ready, but is not answering {client.name} on machine {source}."
+        cause = f"The cluster's DNS on {join_names(targets, most=3)} is ready, but is not answering {client.name} on Kubernetes node {source}."
         remedy = f"`bevel-tui check` shows whether CoreDNS can reach its upstream name servers. If it can: {remedy}"
     elif classify_connection_error(f"dial tcp {lost[0]}") == "silent":  # gRPC also hides a failed handshake this way
         remedy += " If connections do open, compare the TLS settings at both ends."

@@ -110,7 +110,7 @@ def _list_exclusions(ledger: LedgerCauses, symptom: FindingDraft) -> Clue | None
     sentences += [f"Not measured: {join_names(unmeasured)}."] if unmeasured else []
     busy = sorted({one.pod.pod_spec.node_name for one in pods if is_machine_busy(one)})
     if busy:
-        noun = "machine" if len(busy) == 1 else "machines"
+        noun = "Kubernetes node" if len(busy) == 1 else "Kubernetes nodes"
         sentences.append(f"CPU is also exhausted on {noun} {join_names(busy, most=3)}.")
     return Clue(" ".join(sentences), symptom.advice + _SUGGEST_TRACE if symptom.code == "NET-CLOSED" else "")
 
@@ -131,7 +131,10 @@ def _examine_pods(pods: Sequence[PathPod]) -> Iterator[tuple[str, bool | None]]:
     if volumes:
         yield "disk space", _combine([None if space is None else not space.is_full for space in volumes])
     machines = map(find_machine, pods)
-    yield "machine failure", _combine([None if one.heartbeat_age is None else not one.is_dead for one in machines])
+    yield (
+        "Kubernetes node failure",
+        _combine([None if one.heartbeat_age is None else not one.is_dead for one in machines]),
+    )
 
 
 def _combine(outcomes: Sequence[bool | None]) -> bool | None:

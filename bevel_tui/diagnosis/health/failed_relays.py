@@ -88,7 +88,7 @@ def advise_on_relay(fault: ConnectionFault) -> str:
     if fault.is_intermittent:
         return (
             f"A probe pod in {source} could connect, so the fault is new, intermittent, or affects only the pods of {sender}'s "
-            "peers. Check their NetworkPolicies, and the firewalls of their machines. To repeat the test, run:"
+            "peers. Check their NetworkPolicies, and the firewalls of their Kubernetes nodes. To repeat the test, run:"
         )
     if fault.suspects == ("program",):
         return f"A peer of {sender} or {partner} is too slow to respond. Check their logs and load. To test again afterwards, run:"

@@ -33,9 +33,7 @@ _CONTROLLER_PODS = r"load-?balancer|metallb|kube-vip|openelb|purelb|loxilb"
 METALLB_GROUP = "metallb.io"
 #: the label that excludes a node from load balancers; kubeadm and Talos set it on control plane nodes
 EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
-INCLUDE_NODES = (
-    "Remove the label from the nodes that should receive traffic from the load balancer, or add nodes without it."
-)
+INCLUDE_NODES = "Remove the label from the Kubernetes nodes that should receive traffic from the load balancer, or add nodes without it."
 _CONTROLLER_GROUPS = {METALLB_GROUP: "MetalLB", "purelb.io": "PureLB", "network.kubesphere.io": "OpenELB"}
 _CLOUDS: Mapping[Provider, str] = {"EKS": "AWS", "AKS": "Azure", "GKE": "Google Cloud", "DOKS": "DigitalOcean"}
 _LOCAL_REMEDIES: Mapping[Provider, str] = {
@@ -121,7 +119,7 @@ def _check_metallb(facts: ClusterFacts) -> BalancerSupport | None:
         remedy = f"Create an IPAddressPool, and an L2Advertisement or BGPAdvertisement for it. Or {USE_NODE_PORTS}."
         return _warn("MetalLB has no IPAddressPool, so the gateway may not get an address", remedy)
     if excludes_all_nodes(facts):
-        cause = f"every node has the label {EXCLUDED}, so MetalLB may not announce the gateway's address"
+        cause = f"every Kubernetes node has the label {EXCLUDED}, so MetalLB may not announce the gateway's address"
         return BalancerSupport(False, cause, Problem(cause, INCLUDE_NODES, code="SVC-NONODE", severity="warning"))
     return None
 
@@ -192,7 +190,7 @@ def _check_service_lb(facts: ClusterFacts, ports: Collection[int], service: Obje
     placed_nodes = {holder.node for holder in holders if holder.node}
     nodes = _list_service_lb_nodes(facts)
     if not holders or (placed_nodes and nodes - placed_nodes):
-        return BalancerSupport(True, "ServiceLB publishes Services on the nodes")
+        return BalancerSupport(True, "ServiceLB publishes Services on the Kubernetes nodes")
     may_have_other_balancer = "cilium.io" in facts.api_groups or not is_self_managed(facts)
     is_certain = bool(nodes and placed_nodes) and _shows_service_lb(facts) and not may_have_other_balancer
     problem = replace(_describe_holder(holders[0]), severity="error" if is_certain else "warning")
@@ -245,7 +243,9 @@ def _identify_holder(pod: Pod, ports: frozenset[int]) -> _PortHolder:
 
 def _describe_holder(holder: _PortHolder) -> Problem:
     ports = f"{'ports' if len(holder.ports) > 1 else 'port'} {', '.join(map(str, sorted(holder.ports)))}"
-    cause = f"{holder.kind} {holder.name} uses {ports} on every node, so ServiceLB cannot publish the gateway"
+    cause = (
+        f"{holder.kind} {holder.name} uses {ports} on every Kubernetes node, so ServiceLB cannot publish the gateway"
+    )
     removal = _BUNDLED_INGRESSES.get(holder.name, f"If nothing needs {holder.name}, remove it.")
     return Problem(cause, f"{removal} Otherwise, {USE_NODE_PORTS}.", code=CODE)
 
@@ -259,7 +259,7 @@ def explain_port_conflict(facts: ClusterFacts, ports: Collection[int], service: 
         "Remove the Service or hostPort pod that is using these ports. k3s starts Traefik on ports 80 and 443 unless you "
         f"specify `--disable traefik`. Otherwise, {USE_NODE_PORTS}."
     )
-    return Problem("its ports are already in use on every node", remedy, code=CODE)
+    return Problem("its ports are already in use on every Kubernetes node", remedy, code=CODE)
 
 
 def list_service_lb_pods(facts: ClusterFacts, service: ObjectRef) -> list[Pod]:

@@ -60,10 +60,10 @@ def derive_api_server(quotation: QuotedMessage) -> Remedy | None:
             kubectl(None, "get pods -n kube-system -o wide"),
         )
     node = quotation.pod.pod_spec.node_name
-    where = "the node"
+    where = "the Kubernetes node"
     arguments = "get pods -n kube-system -o wide"
     if node:
-        where = f"node {node}"
+        where = f"Kubernetes node {node}"
         arguments = f"get pods -A -o wide --field-selector spec.nodeName={node}"
     return Remedy(
         f"The API server at {match['server']} is not responding to requests from {where}. Check that this is still its address. If so, check "
@@ -130,7 +130,7 @@ def _describe_service(quotation: QuotedMessage, service: KubeService, host: str,
             f"for this name on port {port}, and that the client's TLS options match those of the server."
         )
     return Remedy(
-        f"Service {place}/{service_name} has ready pods. Check whether network policies and firewalls between the nodes allow the "
+        f"Service {place}/{service_name} has ready pods. Check whether network policies and firewalls between the Kubernetes nodes allow the "
         "connection, and whether the pods listen on the Service's targetPort. Their logs show rejected connections, for example because of TLS.",
         kubectl(place, "get networkpolicies,pods"),
     )

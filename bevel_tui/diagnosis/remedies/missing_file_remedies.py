@@ -42,7 +42,7 @@ def derive_file_access(quotation: QuotedMessage) -> Remedy | None:
     path, _, volume = _find_volume(quotation)
     if "hostPath" in volume:
         return Remedy(
-            f"{path} comes from {volume.text('hostPath', 'path')} on the node (hostPath), where fsGroup has no effect. Correct the owner, "
+            f"{path} comes from {volume.text('hostPath', 'path')} on the Kubernetes node (hostPath), where fsGroup has no effect. Correct the owner, "
             "mode or SELinux label of that path on the node, or run the container as its owner."
         )
     if "secret" in volume or "configMap" in volume:
@@ -64,7 +64,7 @@ def derive_full_volume(quotation: QuotedMessage) -> Remedy | None:
     if path:
         location = f"{path} is on volume {mount['name']}, which is not backed by a claim."
     else:
-        location = f"{path_match['path']} is on the node's disk, not on a volume."
+        location = f"{path_match['path']} is on the Kubernetes node's disk, not on a volume."
     return Remedy(
         f"{location} Configure the application to store its data on a claim, or mount one at this path. "
         "If the files are temporary, free up space there.",
@@ -119,7 +119,7 @@ def _describe_source(quotation: QuotedMessage, path: str, mount: JsonView, volum
     if "hostPath" in volume:
         node = quotation.pod.pod_spec.node_name
         return Remedy(
-            f"{path} is a file on node {node}. Check that the volume's hostPath ({volume.text('hostPath', 'path')}) is correct for this node. "
+            f"{path} is a file on Kubernetes node {node}. Check that the volume's hostPath ({volume.text('hostPath', 'path')}) is correct for this node. "
             "If so, install or start the software that provides this file on the node, or use a different node."
         )
     return Remedy(

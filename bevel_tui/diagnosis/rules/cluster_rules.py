@@ -30,10 +30,10 @@ _DNS_GRACE_SECONDS = 60.0
 _UNINITIALIZED = LazyRegex(r"/uninitialized$|/agent-not-ready$")
 _INITIALIZATION_GRACE_SECONDS = 120.0
 _CRD_CONDITIONS = ("NamesAccepted", "Established")
-_FREE_UP = "Free up this resource, or add nodes."
+_FREE_UP = "Free up this resource, or add Kubernetes nodes."
 #: the code, description and remedy for each node condition
 _NODE_PROBLEMS = {
-    "Ready": ("NODE-NOTREADY", "not ready", "Check the machine and its kubelet."),
+    "Ready": ("NODE-NOTREADY", "not ready", "Check the Kubernetes node and its kubelet."),
     "NetworkUnavailable": (
         "NODE-NETWORK",
         "without a pod network",
@@ -58,7 +58,7 @@ def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
     for node in nodes:
         yield from _report_uninitialized_node(snapshot, node)
     if nodes and all(node.spec.flag("unschedulable") for node in nodes):
-        cause = f"All {len(nodes)} nodes in cluster {snapshot.cluster} are cordoned."
+        cause = f"All {len(nodes)} Kubernetes nodes in cluster {snapshot.cluster} are cordoned."
         remedy = load_advice("uncordon")
         command = kubectl(None, "get nodes")
         yield locate_cluster(snapshot.cluster).report("NODE-CORDONED", cause, remedy, command=command)
@@ -78,10 +78,10 @@ def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], c
     first, *others = nodes
     condition = first.condition(condition_type)
     code, state, advice = _NODE_PROBLEMS[condition_type]
-    cause = f"Node {first.name} is {state}"
+    cause = f"Kubernetes node {first.name} is {state}"
     remedy = make_remedy(advice, kubectl(None, f"describe node {first.name}"))
     if others:
-        cause = f"{len(nodes)} nodes are {state}: {abbreviate([node.name for node in nodes], 5)}"
+        cause = f"{len(nodes)} Kubernetes nodes are {state}: {abbreviate([node.name for node in nodes], 5)}"
     if condition_type == "Ready" and condition.message:
         explanation = explain("node", condition.message, first)
         cause += f". On {first.name}, {explanation.cause}" if others else f": {explanation.cause}"
@@ -104,7 +104,7 @@ def _report_uninitialized_node(snapshot: ClusterSnapshot, node: KubeObject) -> I
         if _UNINITIALIZED.search(key) and age(snapshot, node.created_at) >= _INITIALIZATION_GRACE_SECONDS:
             yield locate(snapshot, "Node", node).report(
                 "NODE-UNINIT",
-                f"Node {node.name} is not accepting pods: its taint {key} shows that {_describe_taint_owner(key)} has not initialized it yet.",
+                f"Kubernetes node {node.name} is not accepting pods: its taint {key} shows that {_describe_taint_owner(key)} has not initialized it yet.",
                 f"Check the log of {_describe_taint_owner(key)}, which removes the taint when it has finished.",
                 command=kubectl(None, "get pods -A -o wide"),
                 facts=Facts(quotation=key),

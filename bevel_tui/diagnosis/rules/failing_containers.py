@@ -54,7 +54,7 @@ _FAILED_STOPS = frozenset({"FailedKillPod", "FailedPreStopHook"})
 _PROBE_TIMEOUT = LazyRegex(r"(?i)deadline exceeded|time(?:d )?out")
 _CHECK_SLOW_PROBE = (
     "If the container is responding too slowly, raise its CPU and memory limits, check its disk, or "
-    "raise the probe's timeoutSeconds. If the container is idle, check that the node can connect to the pod "
+    "raise the probe's timeoutSeconds. If the container is idle, check that the Kubernetes node can connect to the pod "
     "(firewalls, network plugin)."
 )
 _CHECK_FULL_DISK = (
@@ -227,7 +227,7 @@ def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerSta
     if not limit:
         reason = "it ran out of memory"
         remedy = (
-            "The container has no memory limit of its own, so check the node's memory. "
+            "The container has no memory limit of its own, so check the Kubernetes node's memory. "
             "Set a memory request and limit that match the container's needs, or use larger nodes."
         )
     lifetime = age(snapshot, ended.started_at) - age(snapshot, ended.finished_at)
@@ -456,7 +456,9 @@ def _report_failing_probe(snapshot: ClusterSnapshot, pod: Pod, unready_for: floa
     elif _PROBE_TIMEOUT.search(failures[0]):
         general_remedy = _CHECK_SLOW_PROBE
     elif failures[0].startswith("Startup probe"):
-        general_remedy = f"The container may still be starting, which takes minutes on a busy machine. {general_remedy}"
+        general_remedy = (
+            f"The container may still be starting, which takes minutes on a busy Kubernetes node. {general_remedy}"
+        )
     yield locate(snapshot, "Pod", pod).report(
         "POD-PROBE",
         f"Pod {pod.name} is running, but is still not ready after {unready_for:.0f} s: {result}.{details}",
@@ -502,7 +504,7 @@ def _report_terminating_pod(snapshot: ClusterSnapshot, pod: Pod, overdue: float)
     finalizers = pod.meta.texts("finalizers")
     cause = f"Pod {pod.name} should have been deleted {overdue:.0f} s ago"
     remedy = (
-        "Check the kubelet and the container runtime on the pod's node. Force the deletion only if that machine is permanently "
+        "Check the kubelet and the container runtime on the pod's Kubernetes node. Force the deletion only if that node is permanently "
         "shut down. Otherwise, two pods could write to the same volume and damage its data."
     )
     failures = _list_events(snapshot, pod, *_FAILED_STOPS)

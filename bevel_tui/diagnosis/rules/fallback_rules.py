@@ -237,9 +237,9 @@ def _list_route_errors(snapshot: ClusterSnapshot, kind: str, route: KubeObject) 
 def _report_condition(item: ClusterItem, condition: ObjectCondition) -> FindingDraft:
     remedy: str | Remedy = find_remedy(condition.message) or UNKNOWN_EVENT
     if item.kind == "Node":
-        remedy = "Move the node's pods to other nodes (kubectl drain), then repair or replace the machine."
+        remedy = "Move the Kubernetes node's pods to other nodes (kubectl drain), then repair or replace the node."
     elif condition.type == "FileSystemResizePending":
-        remedy = "Restart the pod that uses the claim. The node expands the file system when it mounts the volume."
+        remedy = "Restart the pod that uses the claim. The Kubernetes node expands the file system when it mounts the volume."
     subject = f"{item.kind} {item.name} reports {condition.type}={condition.status}"
     message = condition.message or condition.reason or "no reason was given"
     return _report_cluster_message("CONDITION", item, subject, condition.reason or condition.type, message, remedy)
@@ -284,6 +284,6 @@ def _report_rejected_pod(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Findin
     message = pod.status.text("message")
     is_rejected = pod.phase == "Failed" and message and reason != "Evicted"
     if is_rejected and not pod.is_being_deleted and not is_replaced(snapshot, pod):
-        effect = f"Pod {pod.name} was stopped by its node {pod.pod_spec.node_name} ({reason})"
+        effect = f"Pod {pod.name} was stopped by its Kubernetes node {pod.pod_spec.node_name} ({reason})"
         evidence = (f"{reason}: {message}",)
         yield report_message("reject", snapshot, pod, message, effect, evidence=evidence, blames=blame_node(pod))

@@ -58,8 +58,10 @@ def report_image_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 def _report_unusable_image(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> FindingDraft:
     image = repr(quote(_get_image(pod, container)))
     reason = container.waiting.reason
-    problem = f"the image {image} is not on its node, and its imagePullPolicy is Never"
-    remedy: str | Remedy = "Load the image onto the node, or change imagePullPolicy from Never to IfNotPresent."
+    problem = f"the image {image} is not on its Kubernetes node, and its imagePullPolicy is Never"
+    remedy: str | Remedy = (
+        "Load the image onto the Kubernetes node, or change imagePullPolicy from Never to IfNotPresent."
+    )
     if reason == "InvalidImageName":
         problem = f"the container runtime rejects the image {image}"
         remedy = compose_advice(
@@ -80,7 +82,8 @@ def _advise_on_response(response: re.Match[str]) -> str:
     """Return the remedy for a registry or mirror that responded with an HTTP error instead of the image."""
     if response["registry"]:
         return (
-            f"{response['host']} is configured as a mirror for {response['registry']} on the node, and returns {response['status']}. Fix the mirror, or "
+            f"{response['host']} is configured as a mirror for {response['registry']} on the Kubernetes node, "
+            f"and returns {response['status']}. Fix the mirror, or "
             "remove it from the container runtime's registry settings."
         )
     if response["status"].startswith("4"):  # retrying does not help, because the same request would be rejected again
@@ -143,7 +146,11 @@ def _explain_pull(message: str, pod: Pod, image: str) -> tuple[Explanation, str]
     is_known = find_meaning("pull", message) is not None
     cause = explanation.cause
     if not is_known:
-        cause = f"the node reports an error ({cause})" if _has_reason(message) else "the registry did not send it"
+        cause = (
+            f"the Kubernetes node reports an error ({cause})"
+            if _has_reason(message)
+            else "the registry did not send it"
+        )
     response = _ERROR_RESPONSE.search(message) if explanation.code == "POD-IMG-TIMEOUT" else None
     if response:
         explanation = explanation.advise(_advise_on_response(response))
@@ -179,7 +186,7 @@ _ANONYMOUS = LazyRegex(r"anonymous token|no basic auth credentials")
 def _advise_on_rejected_login(secret: str, message: str) -> str:
     if _ANONYMOUS.search(message):
         return (
-            "Check the image's name, because registries also deny access to repositories that do not exist. The node sent no credentials. "
+            "Check the image's name, because registries also deny access to repositories that do not exist. The Kubernetes node sent no credentials. "
             f"If the image is private, Secret {secret} needs an entry for exactly this registry (`registry` in the preset)."
         )
     return (

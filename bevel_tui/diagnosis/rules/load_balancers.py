@@ -131,7 +131,7 @@ def report_balancers_without_nodes(snapshot: ClusterSnapshot, pending: Pending) 
     for service in filter(has_balancer_address, snapshot.of("Service")):
         yield locate(snapshot, "Service", service).report(
             "SVC-NONODE",
-            f"The load balancer for Service {service.name} has no nodes: every node has the label {EXCLUDED}.",
+            f"The load balancer for Service {service.name} has no Kubernetes nodes: every node has the label {EXCLUDED}.",
             INCLUDE_NODES,
             command=kubectl(None, f"get nodes -l {EXCLUDED}"),
             evidence=(", ".join(obj.name for obj in nodes[:5]),),

@@ -183,7 +183,9 @@ def _report_volume_error(snapshot: ClusterSnapshot, pod: Pod) -> FindingDraft | 
         message = event.message
         volume = f"A volume for pod {pod.name}"
         if event.reason == "FailedAttachVolume":
-            return report_message("attach", snapshot, pod, message, f"{volume} cannot be attached to its node")
+            return report_message(
+                "attach", snapshot, pod, message, f"{volume} cannot be attached to its Kubernetes node"
+            )
         is_transient = waited < _TRANSIENT_GRACE_SECONDS and _TRANSIENT_ERROR.search(message)
         if event.reason == "FailedMount" and not is_transient and not _MISSING.search(message):  # reported as POD-MOUNT
             return report_message("mount", snapshot, pod, message, f"{volume} cannot be mounted")

@@ -52,11 +52,11 @@ _DROPPED_PACKETS = (
 _RESTART = "Restart the pod, unless it is short of CPU or memory. Its volumes are preserved."
 _OVERLOAD = "Check whether a client is overloading the node, and whether the pod is short of CPU or memory."
 _CONNECTED_STALL = (
-    "Check the load and disks on the validators' machines, and read the validators' logs. The chain resumes automatically "
+    "Check the load and disks on the validators' Kubernetes nodes, and read the validators' logs. The chain resumes automatically "
     "once the cause is fixed, but recovery can take as long as the stall itself."
 )
 _NAMES_NODE = Facts(names_node=True)
-_START_UNKNOWN_MEMBERS = "These members were added outside the preset. Ask their owner to start them, because they cannot be voted out without a quorum."
+_START_UNKNOWN_MEMBERS = "These nodes were added outside the preset. Ask their owner to start them, because they cannot be voted out without a quorum."
 _REJOIN_MANUALLY = "Read the node's log. If the node was removed from the channel, rejoin it with `osnadmin channel join`. Deploying again does not do this."
 _RESTORE_KEY = (
     "The ledger does not recognize the node's key. Restore the node's Secret from a backup, and restart its pod."
@@ -419,7 +419,7 @@ def _report_packet_loss(network: NetworkFacts, health: Health) -> FindingDraft:
     place = next((state for state in health.nodes if state.cluster == loss.source), health.nodes[0])
     clause = f"{loss}: {loss.connections.retransmitting} of {loss.connections.total} TCP connections to {loss.address} are retransmitting"
     remedy = (
-        f"Check the firewalls and the link between the clusters, for example with `mtr {loss.address}` from a machine in {loss.source}. "
+        f"Check the firewalls and the link between the clusters, for example with `mtr {loss.address}` from a Kubernetes node in {loss.source}. "
         f"If only large packets are lost, compare the MTUs along the path. {_SUGGEST_CHECK}"
     )
     command = bevel_tui_command(network.name, "check")

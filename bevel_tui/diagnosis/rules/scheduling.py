@@ -69,7 +69,7 @@ _UNKNOWN_LABEL = LazyRegex(r'label "([^"]+)" does not have known values')
 _INSUFFICIENT = LazyRegex(r"\bInsufficient \w")
 #: for when the selected node group has no nodes, and the autoscaler believes that a new node would be too small
 _DECLARE_RESOURCES = (
-    "Compare the pod's requests with the machines in its node group. If they fit, declare the resource in the node template that "
+    "Compare the pod's requests with the Kubernetes nodes in its node group. If they fit, declare the resource in the node template that "
     "the autoscaler uses for an empty group (AWS: the tag k8s.io/cluster-autoscaler/node-template/resources/NAME)."
 )
 _VOLUME_AFFINITY = LazyRegex(r"volume node affinity conflict|PersistentVolume's node affinity|no available volume zone")
@@ -149,7 +149,7 @@ def _explain_scheduler_message(
             blames = _blame_impaired_nodes(snapshot)
     problem = _add_node_facts(snapshot, pod, replace(problem.advise(remedy), cause=cause), message)
     if is_partial:
-        advice = " If the pod is meant for one of the other nodes, fix the problem reported for that node instead."
+        advice = " If the pod is meant for one of the other Kubernetes nodes, fix the problem reported for that node instead."
         problem = replace(problem, cause=f"{problem.cause} ({', '.join(reasons)})", remedy=problem.remedy + advice)
     return problem, blames
 
@@ -162,7 +162,7 @@ def _add_node_facts(snapshot: ClusterSnapshot, pod: Pod, problem: Explanation, m
     if problem.code == "POD-SCHED-AFFINITY" and _SELECTOR.search(message):
         return replace(problem, cause=problem.cause + _describe_missing_labels(snapshot, pod))
     if problem.code in _RESOURCE_CODES and _SELECTOR.search(message):
-        advice = " The pod's node selector or affinity excludes the other nodes, so new nodes need the same labels."
+        advice = " The pod's node selector or affinity excludes the other Kubernetes nodes, so new nodes need the same labels."
         return replace(problem, remedy=problem.remedy + advice)
     return problem
 
@@ -171,7 +171,7 @@ def _describe_missing_labels(snapshot: ClusterSnapshot, pod: Pod) -> str:
     """Return a parenthetical note listing the pod's node selector labels that no node has, or an empty string."""
     node_labels = {label for node in snapshot.of("Node") for label in node.labels.items()}
     missing = [f"{key}={value}" for key, value in pod.pod_spec.node_selector.items() if (key, value) not in node_labels]
-    return f" (no node has the label {', '.join(missing)})" if missing and snapshot.knows("Node") else ""
+    return f" (no Kubernetes node has the label {', '.join(missing)})" if missing and snapshot.knows("Node") else ""
 
 
 def _list_reasons(message: str) -> list[str]:
@@ -191,7 +191,7 @@ def report_unprocessed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iter
         waited = age(snapshot, pod.created_at)
         if waited < UNSEEN or not _is_unseen(snapshot, pod):
             continue
-        cause = "no scheduler has assigned it to a node or reported a reason"
+        cause = "no scheduler has assigned it to a Kubernetes node or reported a reason"
         remedy = "Check that the pod's scheduler is running, and read its log. The schedulerName field specifies the scheduler. The default is kube-scheduler."
         scheduler = find_custom_scheduler(pod)
         if scheduler:
@@ -257,13 +257,13 @@ def _add_autoscaler_refusal(problem: Explanation, refusal: str, message: str) ->
 
     `refusal` is the autoscaler's message, and `message` is the scheduler's.
     """
-    cause = f"{problem.cause}, and the autoscaler is not adding a node for it"
+    cause = f"{problem.cause}, and the autoscaler is not adding a Kubernetes node for it"
     limit = _LIMIT.search(refusal)
     if limit:
         return (
             f"{cause}: {limit[0].strip()}",
             "Raise this autoscaler limit (Karpenter: spec.limits of the NodePool or Provisioner; cluster autoscaler: the "
-            "maximum size of the node group, or its limits for the whole cluster), or free up resources on the existing nodes.",
+            "maximum size of the node group, or its limits for the whole cluster), or free up resources on the existing Kubernetes nodes.",
         )
     reason = extract_core_message(_REFUSAL.sub(r"\g<remark>", refusal))
     if _INSUFFICIENT.search(reason) and _SELECTOR.search(message) and not _INSUFFICIENT.search(message):
@@ -279,10 +279,10 @@ def _add_autoscaler_refusal(problem: Explanation, refusal: str, message: str) ->
 def _describe_scale_up(cause: str, *, is_overdue: bool) -> tuple[str, str]:
     if is_overdue:
         return (
-            f"{cause}, and the node that the autoscaler requested has not started",
+            f"{cause}, and the Kubernetes node that the autoscaler requested has not started",
             "Find out why the provider is not starting a node: check its quota and capacity, and the autoscaler's log.",
         )
-    return f"{cause}; the autoscaler is adding a node", "Wait for the new node to become ready."
+    return f"{cause}; the autoscaler is adding a Kubernetes node", "Wait for the new node to become ready."
 
 
 def _are_volumes_expected(snapshot: ClusterSnapshot, claims: list[KubeObject], waited: float) -> bool:
@@ -332,14 +332,17 @@ def _explain_taints(snapshot: ClusterSnapshot, problem: Explanation, *, is_parti
     impaired = _list_impaired_nodes(snapshot)
     if impaired:
         keys = ", ".join(f"{key} ({', '.join(nodes[:3])})" for key, nodes in sorted(impaired.items()))
-        remedy = "Repair the nodes, or replace them. Do not tolerate these taints. If a taint remains on a repaired node, remove it."
-        return f"nodes are tainted because of their state: {keys}", remedy
+        remedy = "Repair the Kubernetes nodes, or replace them. Do not tolerate these taints. If a taint remains on a repaired node, remove it."
+        return f"Kubernetes nodes are tainted because of their state: {keys}", remedy
     taints = {
         f"{t.text('key')}={t.text('value')}:{t.text('effect')}".replace("=:", ":") for _, t in _list_taints(snapshot)
     }
     if not taints:
-        return "some nodes have a taint that the pod does not tolerate" if is_partial else problem.cause, problem.remedy
-    subject = "some nodes have" if is_partial else "every node has"
+        return (
+            "some Kubernetes nodes have a taint that the pod does not tolerate" if is_partial else problem.cause,
+            problem.remedy,
+        )
+    subject = "some Kubernetes nodes have" if is_partial else "every Kubernetes node has"
     return f"{subject} a taint that it does not tolerate: {', '.join(sorted(taints)[:3])}", problem.remedy
 
 
@@ -363,7 +366,7 @@ def _find_unusable_location(snapshot: ClusterSnapshot, pod: Pod) -> tuple[str, s
             continue
         if nodes:
             return (
-                f"the volume for its claim {place.claim} can only be used on cordoned nodes: {', '.join(node.name for node in nodes)}",
+                f"the volume for its claim {place.claim} can only be used on cordoned Kubernetes nodes: {', '.join(node.name for node in nodes)}",
                 "Uncordon the nodes when their maintenance is finished (kubectl uncordon).",
             )
         described_place = f"{place.kind} {', '.join(place.names)}"
@@ -373,7 +376,7 @@ def _find_unusable_location(snapshot: ClusterSnapshot, pod: Pod) -> tuple[str, s
                 f"Restore {described_place}. If its disk is lost, restore the claim's data from a backup to a new volume.",
             )
         return (
-            f"the volume for its claim {place.claim} belongs to {described_place}, where the cluster has no node",
+            f"the volume for its claim {place.claim} belongs to {described_place}, where the cluster has no Kubernetes node",
             f"Add a node with the label {place.label}={place.names[0]}, or restore a snapshot or backup of the volume in a {place.kind} that has nodes.",
         )
     return None

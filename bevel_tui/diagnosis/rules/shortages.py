@@ -116,16 +116,16 @@ def _report_machine(pods: list[PathPod]) -> Iterator[FindingDraft]:
     if machine.is_dead:
         yield item.report(
             "NODE-NOTREADY",
-            f"Machine {name}, which runs {users}, has not sent a heartbeat for {machine.heartbeat_age:.0f} s.",
-            "Check that the machine is running and can reach the API server. Its ledger nodes are not rescheduled while it is down.",
+            f"Kubernetes node {name}, which runs {users}, has not sent a heartbeat for {machine.heartbeat_age:.0f} s.",
+            "Check that the Kubernetes node is running and can reach the API server. Its ledger nodes are not rescheduled while it is down.",
             command=item.kubectl("describe"),
             evidence=[f"Lease kube-node-lease/{name} was last renewed {machine.heartbeat_age:.0f} s ago"],
         )
     elif any(map(is_machine_busy, pods)):
         yield item.report(
             BUSY_MACHINE,
-            f"Machine {name}, which runs {users}, is out of CPU.",
-            "Move other workloads off the machine, or use a larger one. Restarting the ledger nodes would only add load.",
+            f"Kubernetes node {name}, which runs {users}, is out of CPU.",
+            "Move other workloads off the Kubernetes node, or use a larger one. Restarting the ledger nodes would only add load.",
             command=item.kubectl("describe"),
             evidence=[f"{machine.usage.cpu:.1f} of {_count_cores(cluster, name):g} cores are in use"],
         )

@@ -251,7 +251,7 @@ def advise_on_full_disk(snapshot: ClusterSnapshot, pod: Pod) -> Remedy:
     if not used:
         return Remedy(
             "The pod has no claim. Run df and df -i in the container to see which volume is full: "
-            "the node's disk, an emptyDir or /dev/shm. Expand it, or move the data to a larger claim."
+            "the Kubernetes node's disk, an emptyDir or /dev/shm. Expand it, or move the data to a larger claim."
         )
     spec = KubeObject(snapshot.find(_CLAIM, pod.namespace, used[0]) if len(used) == 1 else None).spec
     storage_class = snapshot.find("StorageClass", None, spec.text("storageClassName"))

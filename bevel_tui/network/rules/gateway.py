@@ -16,7 +16,7 @@ from bevel_tui.records.text.enumerations import join_names
 #: Kubernetes' default range of node ports
 NODE_PORTS = range(30000, 32768)
 
-_PROVIDER = "it is the cloud provider's name for a load balancer or machine"
+_PROVIDER = "it is the cloud provider's name for a load balancer or VM"
 #: domains under which users cannot create records, with the reason
 UNMANAGEABLE_DOMAINS = {
     "cluster.local": "cluster.local is the internal DNS zone of every Kubernetes cluster",

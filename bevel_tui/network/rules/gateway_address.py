@@ -54,7 +54,7 @@ def _check_node_ports(network: Network, cluster: Cluster, path: YamlPath) -> Ite
     if cluster.gateway_address is None:
         text = (
             "node ports need `gateway_address`: the address of your router or load balancer, which forwards the "
-            "gateway's ports to the nodes"
+            "gateway's ports to the Kubernetes nodes"
         )
         yield error("gateway-address-missing", (*path, "gateway_address"), text)
     reason = f"Kubernetes does not enforce source ranges on the node ports of cluster {cluster.name}"

@@ -147,7 +147,7 @@ def _refuse_live_cluster(verdict: SiteStanding, others: Sequence[NetworkSite], l
         "Nothing was changed.",
         details=(reason, *(f"{copy.owner} would lose {copy.description}" for copy in last_copies)),
         remedy="Check the context, and use a kubeconfig that also reaches the live clusters. To remove a live network, use "
-        f"`destroy`. Only if you are sure that this cluster is not live, add: --allow-destructive cluster/{site.cluster}",
+        f"`destroy --purge-data`. Only if you are sure that this cluster is not live, add: --allow-destructive cluster/{site.cluster}",
     )
 
 

@@ -68,7 +68,7 @@ class GateRule:
     reason: str
     outcome: Literal["refuse", "keep", "share"] = "refuse"
     remedies: tuple[GateRemedy, ...] = ()
-    message: str = "The changed preset would destroy parts of the running network."
+    message: str = "The changed preset would delete parts of the running network."
     code: Code = Code.DESTRUCTIVE
 
 

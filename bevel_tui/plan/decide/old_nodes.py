@@ -128,6 +128,6 @@ def _list_remaining_pods(
     reason = f"these pods may still be running with the network's keys: {join_names(remaining, most=6)}"
     remedy = (
         f"Wait until the pods are gone: {' && '.join(commands)}\n"
-        f"If they remain because their machines are dead, and will stay dead, add: --allow-destructive {OLD_NODES}"
+        f"If they remain because their Kubernetes nodes are dead, and will stay dead, add: --allow-destructive {OLD_NODES}"
     )
     return [describe_cluster_problem(views[0].cluster, problem, reason, remedy, OLD_NODES)]

@@ -79,9 +79,9 @@ def _explain_small_size(cluster: str, nodes: Sequence[KubeObject], on_same_host:
     requests = {"cpu": needs.millicores / 1000, "memory": needs.memory}
     if any(amount > _USABLE * measure_hosts(nodes, resource) for resource, amount in requests.items()):
         if len(on_same_host) > 1:
-            return f"Cluster {cluster} shares its machine with another cluster, and the production size does not fit"
+            return f"Cluster {cluster} shares its host with another cluster, and the production size does not fit"
         if len(nodes) > 1:
-            return f"The nodes in cluster {cluster} share one machine that is too small for the production size"
+            return f"The Kubernetes nodes in cluster {cluster} share one host that is too small for the production size"
         return f"The only node in cluster {cluster} is too small for the production size"
     if any(map(has_hidden_limit, nodes)):
         return f"Cluster {cluster} runs in minikube, which does not report its memory limit"

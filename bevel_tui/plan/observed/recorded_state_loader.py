@@ -287,16 +287,16 @@ def read_bundled_state(memory: Mapping[str, str], network: Network) -> RecordedS
         return None
     try:
         if "running.yaml" in memory:  # the other operators may have upgraded since the network was founded
-            network = resolve_defaults(network, parse_stored(memory["running.yaml"], source="the bundle"))
+            network = resolve_defaults(network, parse_stored(memory["running.yaml"], source="the handoff bundle"))
         recorded_state = of_data(memory, network)
     except stored_records.UNREADABLE as error:
         raise BevelError(
-            Code.HANDOFF_REFUSED, "The recorded state in the bundle cannot be read.", details=(str(error),)
+            Code.HANDOFF_REFUSED, "The recorded state in the handoff bundle cannot be read.", details=(str(error),)
         ) from None
     founding = recorded_state.founding
     if (founding.name, founding.platform.type) != (network.name, network.platform.type):
         raise BevelError(
-            Code.HANDOFF_REFUSED, f"The bundle contains the recorded state of another network, {founding.name}."
+            Code.HANDOFF_REFUSED, f"The handoff bundle contains the recorded state of another network, {founding.name}."
         )
     own_organizations = {organization.name for organization in network.organizations if organization.managed}
     organizations = tuple(o.model_copy(update={"managed": o.name in own_organizations}) for o in founding.organizations)

@@ -41,7 +41,7 @@ def check_archive_members(network: Network) -> Iterator[PresetProblem]:
         roles = ethereum.besu_roles(organization)
         highest = max(roles.archive_members, default=0)
         if highest > roles.members:
-            message = f"{organization.name} has no member {highest}; set `members` to at least {highest}"
+            message = f"{organization.name} has no member node {highest}; set `members` to at least {highest}"
             yield error("archive-member-unknown", ("organizations", i, "besu", "archive_members"), message)
 
 

@@ -138,7 +138,7 @@ class EthereumPlatform:
         """Return (field, explanation) for settings that differ between nodes, which a preset cannot express."""
         without = [n.name for n in nodes if not n.on("tessera.enabled") and not n.name.startswith("validator")]
         if without and any(node.on("tessera.enabled") for node in nodes):
-            sentence = f"some members have a Tessera node, but others do not ({', '.join(without)}); in the preset, every member has one"
+            sentence = f"some member nodes have a Tessera node, but others do not ({', '.join(without)}); in the preset, every member node has one"
             return [("platform.transaction_manager", sentence)]
         return []
 

@@ -100,7 +100,7 @@ class Besu(PlatformSettings):
         description="Set to `tessera` to enable private transactions. Each member node then has its own Tessera node.",
     )
     bootnodes: bool = Field(
-        False, description="Whether to run bootnodes, which members and validators use to discover each other."
+        False, description="Whether to run bootnodes, which member nodes and validators use to discover each other."
     )
     node_allowlist: bool = Field(
         False, description="Whether nodes reject p2p connections from nodes that are not in this preset."
@@ -156,6 +156,6 @@ class BesuRoles(Model):
     )
     archive_members: Annotated[tuple[Annotated[int, Field(ge=1, le=100)], ...], Field(max_length=100)] = Field(
         (),
-        description="Numbers of the members that keep the state of every block, such as [2] for the second member. "
-        "A member that already has data keeps its storage format.",
+        description="Numbers of the member nodes that keep the state of every block, such as [2] for the second one. "
+        "A node that already has data keeps its storage format.",
     )

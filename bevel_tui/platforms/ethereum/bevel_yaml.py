@@ -175,7 +175,7 @@ def _add_validators_for_raft(reading: YamlImport, part: ImportedPlatform, config
     part.roles[name]["validators"] = VALIDATORS
     config.get("consensus").note(
         "changed",
-        f"raft has no validators, but qbft needs them, so the first organization ({name}) gets {VALIDATORS} in addition to its members",
+        f"raft has no validators, but qbft needs them, so the first organization ({name}) gets {VALIDATORS} in addition to its member nodes",
     )
 
 

@@ -27,7 +27,7 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
             str(new_manager),
             "never",
             "",
-            "the transaction manager's keys are created by a hook that runs only when a node is first installed; remove the members from "
+            "the transaction manager's keys are created by a hook that runs only when a node is first installed; remove the member nodes from "
             "the preset, deploy, and add them again",
         )
     old_tag, new_tag = (network.platform.read_version() for network in (applied, wanted))

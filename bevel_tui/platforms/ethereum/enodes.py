@@ -53,4 +53,4 @@ def _check_host(host: str) -> None:
     else:
         is_local = address.is_loopback or address.is_unspecified or address.is_link_local
     if is_local:
-        raise ValueError(f"has the local address {host}; ask for the address at which other machines reach that node")
+        raise ValueError(f"has the local address {host}; ask for the address at which other hosts reach that node")

@@ -58,14 +58,14 @@ def check_members(network: Network) -> Iterator[PresetProblem]:
             yield error(
                 "validators-alone",
                 path,
-                f"{organization.name} has validators but no member; Bevel's genesis admits nodes through the "
-                "members of their organization, so other nodes would not connect to these validators; one member is enough",
+                f"{organization.name} has validators but no member node; Bevel's genesis admits nodes through the "
+                "member nodes of their organization, so other nodes would not connect to these validators; one is enough",
             )
         elif node_counts.members == 0:
             yield error(
                 "ipfs-alone",
                 path,
-                f"{organization.name} has IPFS nodes but no member; IPFS nodes get their swarm keys from a member in their namespace; one member is enough",
+                f"{organization.name} has IPFS nodes but no member node; IPFS nodes get their swarm keys from a member node in their namespace; one is enough",
             )
 
 

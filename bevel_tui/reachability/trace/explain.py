@@ -110,7 +110,7 @@ def advise_on_pod_network(sources: Iterable[str], targets: Iterable[str]) -> str
     """Return the remedy for packets that are lost between pods on different machines."""
     return (
         f"Restore pod traffic from {_join(sources)} to {_join(targets)}: check the firewalls and routes of these "
-        "machines, and the network plugin's pods, tunnel ports and MTU."
+        "Kubernetes nodes, and the network plugin's pods, tunnel ports and MTU."
     )
 
 
@@ -177,7 +177,7 @@ def _explain_error_alone(trace: PathTrace, failure: str) -> Explanation:
 def _advise_on_front(trace: PathTrace) -> str:
     facts = trace.facts
     address = trace.get_hop("address").name
-    machines = "any machine of the cluster"
+    machines = "any Kubernetes node of the cluster"
     if facts.is_traffic_local and facts.gateway_machines:
         machines = f"{_join(facts.gateway_machines)}, where the gateway runs"
     if len(facts.node_ports) > 1:
@@ -209,7 +209,7 @@ def _explain_own_node_port(trace: PathTrace, failure: str) -> Explanation:
     pod = trace.get_hop("pod")
     if pod.status != "passed":
         return Explanation()
-    remedy = "Allow this node port in the machine's firewall and security group, and check that kube-proxy runs there."
+    remedy = "Allow this node port in the Kubernetes node's firewall and security group, and check that kube-proxy runs there."
     return _explain_with_object(f"{pod.name} responds, but {failure}.", remedy, "describe service", trace.facts.service)
 
 
@@ -430,7 +430,7 @@ def _explain_pod_connection(trace: PathTrace) -> Explanation:
     elif trace.outcome == "silent":
         remedy = (
             f"Connections open but then hang, so compare the MTUs between {source} and {target}, and allow ICMP. "
-            "If the machines are only busy, increase probe.timeout in the preset."
+            "If the Kubernetes nodes are only busy, increase probe.timeout in the preset."
         )
     elif trace.outcome == "certificate":
         remedy = f"A proxy or a service mesh egress gateway between {source} and {target} is responding instead of the gateway."

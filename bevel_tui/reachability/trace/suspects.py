@@ -6,7 +6,7 @@ from bevel_tui.records.trace import PathTrace, Suspect
 
 #: Where each suspect is, and a test that separates it from the hop at which a trace stops. The most useful test is first.
 _SUSPECTS: dict[Suspect, tuple[str, str]] = {
-    "node-port": ("on the gateway's machines (kube-proxy, firewall or IP forwarding)", "connect to {hop} from the load balancer's network"),
+    "node-port": ("on the gateway's Kubernetes nodes (kube-proxy, firewall or IP forwarding)", "connect to {hop} from the load balancer's network"),
     "gateway": ("in the gateway", "run `bevel-tui check` with permission to forward ports"),
     "pod": ("in the node", "send a request to its pod's address from another pod"),
     "service": ("in the node's Service", "run `bevel-tui check`, which connects to it from a pod"),

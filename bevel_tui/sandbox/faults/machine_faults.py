@@ -31,7 +31,7 @@ def _list_running_pods(world: World, target: str) -> Iterator[tuple[str, Pod]]:
     "pod",
     "machine-lost",
     "NODE-NOTREADY",
-    "a pod's machine loses power, and Kubernetes has not noticed yet",
+    "a pod's Kubernetes node loses power, and Kubernetes has not noticed yet",
     FaultEffect(at="answer"),
 )
 async def lose_machines(world: World, servers: Servers, target: str) -> Heal:

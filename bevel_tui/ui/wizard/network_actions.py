@@ -332,9 +332,9 @@ class NetworkActions:
 
     def destroy(self) -> None:
         """Ask whether to keep the data, have the user confirm by typing the network's name, and remove the network."""
-        keep = DialogButton("k", "Stop: remove the nodes but keep the ledger data", self._confirm_removal)
+        keep = DialogButton("k", "Stop: uninstall the nodes but keep the ledger data", self._confirm_removal)
         purge = DialogButton("p", "Also delete the ledger data and keys", self.purge, danger=True)
-        show_choice_dialog(self._app, f"Destroy {self._name}", "You will be asked to confirm.", keep, purge)
+        show_choice_dialog(self._app, f"Stop or remove {self._name}", "You will be asked to confirm.", keep, purge)
 
     def _confirm_removal(self, *, purges: bool = False) -> None:
         options = self._setup.make_options(purge_data=purges)

@@ -533,7 +533,7 @@ def _describe_context(row: SurveyRow) -> str:
         return f"{row.context}: {row.cause or row.state}"
     facts = [(row.version or "").removesuffix("+simulated"), "simulated" if row.simulated else row.provider or ""]
     if row.nodes is not None:
-        facts.append(f"{row.ready_nodes} of {row.nodes} nodes ready")
+        facts.append(f"{row.ready_nodes} of {row.nodes} Kubernetes nodes ready")
     facts += [problem.cause for problem in row.problems]
     if row.missing_rights:
         facts.append(f"{plural(len(row.missing_rights), 'permission')} missing")

@@ -104,7 +104,7 @@ async def test_a_nodes_outer_address_comes_first_and_nodes_by_name() -> None:
     world = World(nodes=nodes)
     assert await endpoint_addresses.node_addresses(client(world)) == ("192.0.2.1", "10.0.0.2")
     assert await endpoint_addresses.find_address(NODE, "east", client(world), PLAN) == "192.0.2.1"
-    with pytest.raises(BevelError, match="no node in cluster east"):
+    with pytest.raises(BevelError, match="no Kubernetes node in cluster east"):
         await endpoint_addresses.find_address(NODE, "east", client(World(nodes=[])), PLAN)
 
 

@@ -91,7 +91,7 @@ def _list_nodes(running: ObservedState, cluster: str) -> list[KubeObject]:
 
 def _describe_taints(taints: Sequence[str], *, can_grow: bool) -> Problem:
     cause = f"every eligible Kubernetes node has a taint that the new pods do not tolerate: {', '.join(taints)}"
-    remedy = "Add nodes without these taints, or set `pods.tolerations` in the preset."
+    remedy = "Add Kubernetes nodes without these taints, or set `pods.tolerations` in the preset."
     return make_problem("POD-SCHED-TAINT", cause, remedy, is_certain=not can_grow)
 
 
@@ -116,7 +116,7 @@ def check_free_capacity(running: ObservedState, releases: Sequence[PlannedReleas
     cause = (
         f"running pods leave too little {_RESOURCE_NAMES[resource]} for this deployment, so its pods would stay Pending"
     )
-    remedy = "Add nodes, remove other pods, or lower the requests in `pods.resources`."
+    remedy = "Add Kubernetes nodes, remove other pods, or lower the requests in `pods.resources`."
     return [make_problem(_CODES[resource], cause, remedy, is_certain=False).at_step(cluster, growing[0].step.id)]
 
 
@@ -211,11 +211,13 @@ def _describe_shortage(nodes: Sequence[KubeObject], workloads: Sequence[Workload
     requested = _format_amount(_sum_requests(workloads, resource), resource)
     largest = _format_amount(max(number(node.status.text("allocatable", resource)) or 0 for node in nodes), resource)
     if len(nodes) == 1:
-        return f"the new pods request {requested}, but the cluster's only node has {largest}"
+        return f"the new pods request {requested}, but the cluster's only Kubernetes node has {largest}"
     tainted = len([node for node in nodes if _list_untolerated(node, PodSpec())])
-    node_count = f"{len(nodes)} nodes ({tainted} with taints)" if tainted else f"{len(nodes)} nodes"
+    node_count = (
+        f"{len(nodes)} Kubernetes nodes ({tainted} with taints)" if tainted else f"{len(nodes)} Kubernetes nodes"
+    )
     if count_hosts(nodes) == 1:
-        return f"the new pods request {requested}, but the cluster's {node_count} share one machine with {largest}"
+        return f"the new pods request {requested}, but the cluster's {node_count} share one host with {largest}"
     return f"the new pods request {requested} and do not fit on the cluster's {node_count}; the largest has {largest}"
 
 
@@ -226,11 +228,11 @@ def _format_amount(amount: float, resource: str) -> str:
 def _advise_on_shortage(proposal: Proposal, cluster: Cluster) -> tuple[str, bool]:
     """Return the remedy for pods that do not fit, and whether to refuse the deployment."""
     network = proposal.network
-    lower_requests = "Add nodes, or lower the requests in `pods.resources`."
+    lower_requests = "Add Kubernetes nodes, or lower the requests in `pods.resources`."
     if _has_explicit_size(proposal, cluster):
         return lower_requests, False
     if capacity.can_grow(proposal.running, cluster.name):
-        return "Make sure that the cluster's autoscaler is allowed to add nodes.", False
+        return "Make sure that the cluster's autoscaler is allowed to add Kubernetes nodes.", False
     if not has_restricted_pods(network):  # the requests are the charts' own
         return lower_requests, proposal.former_state is None
     if cluster.name in proposal.downsized_clusters:
@@ -239,7 +241,7 @@ def _advise_on_shortage(proposal: Proposal, cluster: Cluster) -> tuple[str, bool
             "or set `pods.size: small` to deploy anyway."
         ), True
     return (
-        "Add nodes, or set `pods.size: small` in the preset. If you plan to add nodes later, set `pods.size: production`.",
+        "Add Kubernetes nodes, or set `pods.size: small` in the preset. If you plan to add nodes later, set `pods.size: production`.",
         True,
     )
 
@@ -292,7 +294,7 @@ def _check_architecture(nodes: Sequence[KubeObject], workloads: Sequence[Workloa
     amd64_only = sorted(image for image in images if any(part in image for part in _AMD64_IMAGES))
     others = sorted(architectures - {"amd64"})
     if amd64_only and others:
-        cause = f"the cluster has {join_names(others)} nodes, which need emulation to run {', '.join(amd64_only)}"
+        cause = f"the cluster has {join_names(others)} Kubernetes nodes, which need emulation to run {', '.join(amd64_only)}"
         remedy = "Add amd64 nodes, or replace these images in `pods.images`."
         if "amd64" in architectures:
             remedy = f"Set `pods.node_selector: {{{_ARCHITECTURE}: amd64}}` in the preset."

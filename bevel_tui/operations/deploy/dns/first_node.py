@@ -48,7 +48,7 @@ async def _request_node(ctx: RunContext, step: AddressStep) -> None:
         return
     from bevel_tui.clusters import jobs
 
-    situation = f"Cluster {step.cluster} has no nodes, so its gateway may not get an address."
+    situation = f"Cluster {step.cluster} has no Kubernetes nodes, so its gateway may not get an address."
     job = _build_idle_job(ctx.proposal.network, step, jobs.name_job(_ROLE))
     try:
         async with jobs.start_job(access, job):

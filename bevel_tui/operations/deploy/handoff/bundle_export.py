@@ -193,14 +193,14 @@ def _check_receivers(network: Network, names: Iterable[str]) -> set[str]:
         message = f"Network {network.name} has no organization {', '.join(sorted(unknown))}."
         raise BevelError(
             Code.USAGE,
-            message if unknown else "The bundle needs a receiving organization.",
+            message if unknown else "The handoff bundle needs a receiving organization.",
             remedy=f"Choose one of: {', '.join(organizations)}.",
         )
     own_organizations = sorted(name for name in receiver_names if organizations[name].managed)
     if own_organizations:
         raise BevelError(
             Code.USAGE,
-            f"You deploy {', '.join(own_organizations)} yourself, so it does not need a bundle.",
+            f"You deploy {', '.join(own_organizations)} yourself, so it does not need a handoff bundle.",
             remedy="Specify your organizations with --as ORG, or set `managed: false` for the others.",
         )
     return receiver_names

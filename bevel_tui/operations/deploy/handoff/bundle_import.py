@@ -66,14 +66,16 @@ def check_against_plan(network: Network, plan: Plan, bundle: Bundle, agreed: str
     bundle = _select_shared_items(network, plan, bundle)
     reasons = list(_check_addressing(network, bundle))
     if reasons:
-        raise bundle_error("The bundle is not intended for you", *reasons)
+        raise bundle_error("The handoff bundle is not intended for you", *reasons)
     clusters: set[str] = set()
     for check_content in (_check_items, _check_done_steps, _check_addresses):
         clusters |= check_content(network, plan, bundle, reasons)
     if reasons:
-        raise bundle_error("The bundle contains material that this operator's plan does not need", *reasons)
+        raise bundle_error("The handoff bundle contains material that this operator's plan does not need", *reasons)
     if not clusters:
-        raise bundle_error("The bundle contains nothing that you need", remedy="Ask the sender for a newer bundle.")
+        raise bundle_error(
+            "The handoff bundle contains nothing that you need", remedy="Ask the sender for a newer handoff bundle."
+        )
     notes = []
     if agreed is not None and bundle.plan != agreed:
         notes.append(
@@ -129,7 +131,7 @@ def _check_items(network: Network, plan: Plan, bundle: Bundle, reasons: list[str
         if step is None:
             reasons.append(f"{item.handoff}: the plan does not need this material from other operators")
         elif item.handoff in seen_handoffs:
-            reasons.append(f"{item.handoff}: the bundle contains it twice")
+            reasons.append(f"{item.handoff}: the handoff bundle contains it twice")
         elif owners_of(network, step).isdisjoint(bundle.senders):
             reasons.append(f"{item.handoff}: this material cannot come from {', '.join(bundle.senders)}")
         else:

@@ -110,9 +110,9 @@ async def _wait_for_bundle(
     """Wait for the sender's bundle and return its material, or the step's result if the run is stopped first."""
     sender = join_names(senders(ctx.network, step), "or")
     if not await wait_for_content(ctx, step, lambda received: received.source(step) is not None):
-        return Result("cancelled", f"stopped while waiting for the bundle from {sender}")
+        return Result("cancelled", f"stopped while waiting for the handoff bundle from {sender}")
     received = ctx.tools.inbox.received
-    origin = f"bundle from {sender}, created {received.when(step)}"
+    origin = f"handoff bundle from {sender}, created {received.when(step)}"
     return extract(step, received.source(step) or {}, private), origin
 
 

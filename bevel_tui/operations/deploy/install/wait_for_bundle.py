@@ -28,7 +28,7 @@ async def perform(ctx: RunContext, step: Step) -> Result:
     if await wait_for_content(ctx, step, lambda received: step.id in received.done):
         return Result("ok")
     return Result(
-        "cancelled", f"stopped while waiting for the bundle from {join_names(senders(ctx.network, step), 'or')}"
+        "cancelled", f"stopped while waiting for the handoff bundle from {join_names(senders(ctx.network, step), 'or')}"
     )
 
 
@@ -75,7 +75,7 @@ def _describe_wait(ctx: RunContext, step: Step) -> tuple[str, ...]:
         content = f"confirming {step.id}"
     sentences = [f"a bundle from {join_names(names, 'or')} ({content}): bevel-tui handoff import FILE"]
     if isinstance(step, HandoffStep) and step.accepts_any_bundle:
-        sentences[0] += " (its bundle for another signer also works)"
+        sentences[0] += " (its handoff bundle for another signer also works)"
     needed_steps = map(ctx.progress.steps.get, run_needs(ctx.plan.steps)[step.id])
     receivers_of_exports = {
         name for s in needed_steps if isinstance(s, HandoffStep) and s.crossing == "export" for name in s.receivers

@@ -62,7 +62,7 @@ class HopTests:
         layout = self._layout
         if layout.is_gateway_down:
             self._attempts["gateway"].append(HopAttempt("here", self._facts.gateway, "not-ready"))
-            self._reasons["node-port"] = "no machine has a ready gateway pod"
+            self._reasons["node-port"] = "no Kubernetes node has a ready gateway pod"
         # Machines with a gateway pod serve the node port under either traffic policy.
         node_ports = map(self._test_node_port, layout.gateway_pods if layout.node_port else ())
         gateways = map(self._test_gateway, layout.gateway_pods)

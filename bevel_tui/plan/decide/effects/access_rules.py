@@ -148,7 +148,9 @@ def _compare_source_ranges(before: KubeService, after: KubeService) -> Iterator[
     elif not is_within(old, new):
         sentence = f"the gateway in cluster {{cluster}} accepts only {', '.join(new)}"
         if _list_node_ports(after):
-            sentence += " through its load balancer; its node ports stay open to anyone who can reach the nodes"
+            sentence += (
+                " through its load balancer; its node ports stay open to anyone who can reach the Kubernetes nodes"
+            )
         yield AccessChange("gateways-narrow", "note", sentence)
 
 

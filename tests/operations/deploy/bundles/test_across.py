@@ -245,7 +245,7 @@ async def test_only_what_the_plan_waits_for_is_taken(world: Any, changes: dict[s
     [
         ("handoff/other/alpha->beta", "besu-genesis", {"content": b"x"}, "does not need this material"),
         (GENESIS, "another", {"content": b"x"}, "comes from ConfigMap alpha/another"),
-        (GENESIS, "besu-genesis", {"content": b"x", "more": b"y"}, "data that is not allowed in a bundle"),
+        (GENESIS, "besu-genesis", {"content": b"x", "more": b"y"}, "data that is not allowed in a handoff bundle"),
         (GENESIS, "besu-genesis", {"other": b"x"}, "has no key content"),
     ],
 )

@@ -76,7 +76,7 @@ def test_what_goes_in_comes_out(values: dict[str, bytes], done: list[str]) -> No
 def test_whatever_was_changed_is_noticed(find: str, put: str) -> None:
     text = dump(bundle())
     assert text.count(find) == 1
-    assert "the bundle has been modified: " in refusal(text.replace(find, put).encode()).message
+    assert "the handoff bundle has been modified: " in refusal(text.replace(find, put).encode()).message
 
 
 def test_changed_item_is_refused_even_with_a_new_total_digest() -> None:
@@ -117,8 +117,8 @@ def test_a_private_key_is_refused_wherever_it_stands() -> None:
         (b"a: [", "not a YAML document"),
         (b"kind: Network\n", "is not Handoff"),
         (b"kind: Handoff\n", "cannot read"),
-        (b"kind: Handoff\nkind: Handoff\n", "not a bundle"),
-        (b"#" * (MAX_BYTES + 1), "exceeds the bundle size limit"),
+        (b"kind: Handoff\nkind: Handoff\n", "not a handoff bundle"),
+        (b"#" * (MAX_BYTES + 1), "exceeds the handoff bundle size limit"),
     ],
 )
 def test_what_is_no_bundle_is_refused(content: bytes, said: str) -> None:

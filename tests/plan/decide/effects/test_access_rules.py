@@ -93,7 +93,7 @@ def test_new_source_ranges_are_not_said_to_cover_node_ports():
     (change,) = compare_access("Service", service(ports=ports), limited("10.0.0.0/8", ports=ports))
     assert change.sentence == (
         "the gateway in cluster {cluster} accepts only 10.0.0.0/8 through its load balancer; "
-        "its node ports stay open to anyone who can reach the nodes"
+        "its node ports stay open to anyone who can reach the Kubernetes nodes"
     )
 
 
