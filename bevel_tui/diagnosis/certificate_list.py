@@ -15,6 +15,7 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.platforms.common.module_protocols import Certificates
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.certificate import Certificate
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot
 
 #: seconds before expiry at which to start warning; renewal may need signatures from several organizations
@@ -92,13 +93,18 @@ def _list_stored_certificates(snapshot: Snapshot) -> Iterator[Certificate]:
         )
 
 
+def read_handshake(check: CheckResult) -> dict[str, str]:
+    """Return the details of the certificate that this machine was shown in a TLS check, or nothing for other checks."""
+    lines = check.evidence if (check.id, check.vantage) == ("tls-handshake", "here") else ()
+    return {match[1]: match[2] for match in map(_CERTIFICATE_LINE.fullmatch, lines) if match}
+
+
 def _list_served_certificates(snapshot: Snapshot) -> Iterator[Certificate]:
     """Yield each distinct certificate that was presented to this machine in a TLS handshake."""
     clocks = {cluster.cluster: cluster.now for cluster in snapshot.clusters}
     known_fingerprints = set()
     for check in snapshot.checks:
-        lines = check.evidence if (check.id, check.vantage) == ("tls-handshake", "here") else ()
-        facts = {match[1]: match[2] for match in map(_CERTIFICATE_LINE.fullmatch, lines) if match}
+        facts = read_handshake(check)
         if "SHA-256" not in facts or facts["SHA-256"] in known_fingerprints:
             continue
         try:

@@ -21,17 +21,21 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.views.dashboard.node_rows import NodeRow, list_node_rows
-from bevel_tui.views.dashboard.pod_usage import format_cpu, format_memory
-from bevel_tui.views.state_labels import Line, glyph, style
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.views.dashboard.node_table import (
+    NodeVitals,
+    collect_vitals,
+    describe_node,
+    draw_columns,
+    name_node,
+    sort_nodes,
+)
+from bevel_tui.views.state_labels import Line
+from bevel_tui.views.text_width import Canvas
 
-_HELP = "A node is healthy if its process responds. CPU and memory are shown if the cluster has a metrics API."
-_NAME_COLUMN = "  Node"
-#: Columns to drop, in this order, when space is short
-_OPTIONAL_COLUMNS = ("Version", "Machine", "Peers", "Cluster", "Restarts", "CPU", "Memory", "Age", "Organization")
+_HELP = "A node is healthy if it responds. Cert: days until its certificate expires."
 #: The minimum terminal width for showing the log, and the fraction of the width that the log uses
 _MIN_WIDTH_FOR_LOG = 120
-_LOG_SHARE = 0.42
+_LOG_SHARE = 0.36
 #: The number of log lines to keep, which is more than any terminal can show
 _LOG_LINES = 100
 #: Seconds that the cursor must stay on a node before its log is requested
@@ -45,6 +49,8 @@ class NodesTab(Horizontal):
         super().__init__(id="nodes")
         self._source = source
         self.rows: dict[str | None, NodeRow] = {}
+        self._vitals: dict[str, NodeVitals] = {}
+        self._usage_seen = 0
         #: Identifies the pod whose log is followed. It includes the restart count because a restart ends the stream.
         self._followed: tuple[object, ...] = ()
         self._log: deque[str] = deque(maxlen=_LOG_LINES)
@@ -57,7 +63,7 @@ class NodesTab(Horizontal):
         yield Lines(id="node-log", can_focus=False)
 
     def on_mount(self) -> None:
-        self.set_interval(REDRAW_PERIOD, self._show_new_lines)
+        self.set_interval(REDRAW_PERIOD, self._show_news)
 
     @property
     def selected(self) -> NodeRow | None:
@@ -70,48 +76,25 @@ class NodesTab(Horizontal):
         if source.snapshot is None:
             return
         rows = list_node_rows(source.snapshot, source.overview, source.diagnosis)
-        self.rows = {row.key: row for row in rows if source.states[row.organization.place.network].has_nodes}
+        self.rows = {
+            row.key: row for row in sort_nodes(rows) if source.states[row.organization.place.network].has_nodes
+        }
         width = self.app.size.width - 2
         log = self.query_one("#node-log")
         log.display = self.app.size.width >= _MIN_WIDTH_FOR_LOG and any(row.pod for row in self.rows.values())
         log.styles.width = log_width = int(width * _LOG_SHARE) if log.display else 0
-        cells = {row.key: self._make_cells(row) for row in self.rows.values()}
-        columns = _choose_columns(list(cells.values()), width - log_width - 1)
-        table.set_columns(columns)
-        table.fill((key, tuple(row[name] for name in columns)) for key, row in cells.items())
+        self._usage_seen = source.pulse.usage_revision
+        self._vitals = {row.key: collect_vitals(row, source.snapshot, source.pulse.usage) for row in self.rows.values()}
+        columns = draw_columns(list(self._vitals.values()), width - log_width - 1)
+        table.set_columns(list(columns))
+        cells = (tuple(map(_make_cell, row)) for row in zip(*columns.values(), strict=True))
+        table.fill(zip(self._vitals, cells, strict=True))
         self._show_selected()
 
-    def _make_cells(self, row: NodeRow) -> dict[str, Text]:
-        place = row.organization.place
-        (state, words, _) = row.condition
-        cpu, memory = self._format_usage(row)
-        name = plain_cell(f"{glyph(state)} {row.name}", "" if state == "ok" else "bold")
-        name.stylize(style(state), 0, 1)
-
-        def make_cell(value: object, width: int, kind: str = "") -> Text:
-            text, kind = ("-", "dim") if value in (None, "") else (value, kind)
-            return plain_cell(f"{text:>{width}}", kind)
-
-        return {
-            _NAME_COLUMN: name,
-            "Organization": plain_cell(place.organization),
-            "Cluster": plain_cell(place.cluster, "dim"),
-            "State": plain_cell(words, style(state)),
-            "Block": make_cell(row.height, 5),
-            "Peers": make_cell(row.peers, 5),
-            "Age": make_cell(row.age, 3, "dim"),
-            "CPU": make_cell(cpu, 10, "cyan"),
-            "Memory": make_cell(memory, 6),
-            "Restarts": make_cell(row.restarts or None, 8, "yellow"),
-            "Machine": make_cell(row.machine, 1, "dim"),
-            "Version": make_cell(row.version, 1, "dim"),
-        }
-
-    def _format_usage(self, row: NodeRow) -> tuple[str, str]:
-        """Return the formatted CPU and memory usage, or empty strings if the usage is unknown."""
-        workload = row.workload
-        usage = self._source.usage.find(workload.cluster, workload.namespace or "", row.pod) if workload else None
-        return (format_cpu(usage.millicores), format_memory(usage.memory)) if usage else ("", "")
+    def _show_news(self) -> None:
+        if self._usage_seen != self._source.pulse.usage_revision and self.screen.is_current:
+            self.draw()
+        self._show_new_lines()
 
     def on_lines_resized(self) -> None:
         self._show_selected()
@@ -127,7 +110,7 @@ class NodesTab(Horizontal):
         elif row.cause is not None and row.condition.state != "ok":
             box.show(draw_cause(self, self._source, [row.cause], canvas), row.key)
         else:
-            box.show(_describe_node(row, *self._format_usage(row), canvas), row.key)
+            box.show(describe_node(self._vitals[row.key], canvas), row.key)
         self.follow_log()
 
     # ------------------------------------------------------------ the log
@@ -171,35 +154,12 @@ class NodesTab(Horizontal):
         row = self.selected
         canvas = Canvas(box.room)
         room = max(1, box.content_region.height - 1)
-        title = canvas.fit((f"Logs: {row.name}" if row is not None else "", "bold"))
+        title = canvas.fit((f"Logs: {name_node(row)}" if row is not None else "", "bold"))
         # A stack trace would push the error that it belongs to out of this small pane.
         messages = [entry for entry in self._log if has_message(LogEntry.parse(entry).text)]
         lines = [line for entry in messages[-room:] for line in draw_message(entry, canvas)]
         box.show([title, *lines[-room:]])
 
 
-def _choose_columns(rows: list[dict[str, Text]], room: int) -> list[str]:
-    """Return the columns that are not empty and fit within `room`."""
-    widths = {
-        name: 2 + max(len(name), *(row[name].cell_len for row in rows))
-        for name in (rows[0] if rows else ())
-        if any(row[name].plain.strip() != "-" for row in rows)
-    }
-    for name in _OPTIONAL_COLUMNS:
-        if sum(widths.values()) > room:
-            widths.pop(name, None)
-    return list(widths)
-
-
-def _describe_node(row: NodeRow, cpu: str, memory: str, canvas: Canvas) -> list[Line]:
-    """Render the node details that do not fit in the table."""
-    state, words, reason = row.condition
-    lines = wrap(canvas, (words.capitalize(), style(state)), f": {reason}", hang=0) if reason else []
-    facts = {
-        "Address": row.addresses[0] if row.addresses else "",
-        "Pod": f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else "",
-        "Machine": f"{row.machine} in {row.organization.place.cluster}" if row.machine else "",
-        "Version": row.version,
-        "Usage": f"CPU {cpu}, memory {memory}" if cpu else "",
-    }
-    return [*lines, *(canvas.fit((f"{label:<9}", "dim"), text) for label, text in facts.items() if text)]
+def _make_cell(line: Line) -> Text:
+    return Text.assemble(*(plain_cell(*span) for span in line), no_wrap=True)

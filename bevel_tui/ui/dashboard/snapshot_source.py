@@ -34,6 +34,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.tasks import gather_all
+from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views import objects
 from bevel_tui.views.dashboard.changes import ChangeEntry, list_changes
@@ -133,6 +134,7 @@ class SnapshotSource:
         self.repair_outcome: RepairOutcome | None = None
         self._repair: AppliedRepair | None = None
         self._repair_expires = 0.0
+        self.pulse = PulseFeed(clock, is_probing=is_probing)
         self.usage = UsageHistory()
         self.revision = self.usage_revision = 0
         self.problem: BevelError | None = None
@@ -206,6 +208,7 @@ class SnapshotSource:
             self._checked_at = self._clock()
         self.snapshot = snapshot
         self.diagnosis = diagnosis
+        self.pulse.add_snapshot(snapshot)
         self.states = evaluate_networks(snapshot, diagnosis, is_asking=self._is_probing, seen=self._seen)
         self.overview = overview(snapshot, diagnosis, unfinished=list_unfinished(self.states))
         self._seen.update(name for name, state in self.states.items() if state.name != "absent")

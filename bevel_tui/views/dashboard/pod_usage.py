@@ -17,7 +17,7 @@ _SAMPLES = 4
 #: taller bars would touch the row above
 _BARS = "▁▂▃▄"
 #: the minimum scale of a chart, so that noise from an idle node does not look like load
-_QUIET_MILLICORES = 500.0
+_QUIET_MILLICORES = 100.0
 
 
 class Usage(NamedTuple):
@@ -50,13 +50,18 @@ class UsageHistory:
         return Usage(tuple(millicores for millicores, _ in samples), samples[-1][1]) if samples else None
 
 
-def format_cpu(millicores: Sequence[float]) -> str:
-    """Format CPU samples as a sparkline followed by the latest value, such as ``▁▂▄  310m``."""
+def format_cpu(millicores: float) -> str:
+    """Format CPU usage as kubectl does, such as ``310m``."""
+    return f"{millicores:.0f}m"
+
+
+def draw_cpu_trend(millicores: Sequence[float]) -> str:
+    """Draw CPU samples as a sparkline of fixed width."""
     peak = max(_QUIET_MILLICORES, *millicores)
     chart = "".join(_BARS[min(len(_BARS) - 1, int(len(_BARS) * sample / peak))] for sample in millicores)
-    return f"{chart:>{_SAMPLES}} {millicores[-1]:4.0f}m"
+    return chart.ljust(_SAMPLES)
 
 
 def format_memory(memory: float) -> str:
-    """Format a number of bytes as, for example, ``92Mi`` or ``1.5Gi``."""
-    return f"{memory / 2**30:.1f}Gi" if memory >= 2**30 else f"{memory / 2**20:.0f}Mi"
+    """Format a number of bytes as kubectl does, such as ``1536Mi``. With one unit, the column sorts correctly."""
+    return f"{memory / 2**20:.0f}Mi"

@@ -14,6 +14,8 @@ from typing import NamedTuple
 from bevel_tui.records.chain_reading import ChainKey
 from bevel_tui.views.dashboard.pulse_chains import ChainFacts
 from bevel_tui.views.dashboard.pulse_history import Counted, PulseHistory
+from bevel_tui.views.network_state import StateName
+from bevel_tui.views.situation.model import Outage
 from bevel_tui.views.state_labels import Line, Span
 from bevel_tui.views.text_width import Canvas
 from bevel_tui.views.time_formats import duration
@@ -36,17 +38,19 @@ _MAX_NAME_WIDTH = 22
 
 
 class ChainPulse(NamedTuple):
-    """Everything that is drawn for a chain. `outages` has the start and end of each outage; None means ongoing."""
+    """Everything that is drawn for a chain. `outages` and `state` come from its network's `Situation`."""
 
     key: ChainKey
     facts: ChainFacts
     history: PulseHistory
-    outages: Sequence[tuple[float, float | None]] = ()
+    outages: Sequence[Outage] = ()
+    state: StateName = "running"
 
-    @property
-    def down_since(self) -> float | None:
-        """When the ongoing outage began, or None if there is none."""
-        return next((start for start, end in self.outages if end is None), None)
+    def find_end(self, outage: Outage) -> float | None:
+        """Return until when the ledger is known to have been down, or None if it is down now."""
+        if outage.end is None:
+            return None if self.state == "down" else outage.last_seen
+        return outage.end
 
     @property
     def has_transactions(self) -> bool:
@@ -120,7 +124,7 @@ def _draw_several(chains: Sequence[ChainPulse], now: float, canvas: Canvas) -> l
 
 
 def _rank_chain(chain: ChainPulse) -> tuple[bool, bool]:
-    return chain.down_since is None, not any(interval.blocks for interval in chain.history.intervals)
+    return chain.state != "down", not any(interval.blocks for interval in chain.history.intervals)
 
 
 def _draw_main_chart(chain: ChainPulse, label: str, axis: _TimeAxis, rows: int, canvas: Canvas) -> list[Line]:
@@ -145,13 +149,13 @@ def _choose_axis(chain: ChainPulse, now: float, indent: int, canvas: Canvas) -> 
 
 
 def _has_visible_outage(chain: ChainPulse, axis: _TimeAxis) -> bool:
-    return any(axis.find_columns(start, end) for start, end in chain.outages)
+    return any(axis.find_columns(outage.start, chain.find_end(outage)) for outage in chain.outages)
 
 
 def _draw_bars(chain: ChainPulse, counted: Counted, axis: _TimeAxis, rows: int) -> list[list[Span]]:
     """Return the cells of a chart, top row first. Measured traffic is drawn even during an outage."""
     rates = chain.history.list_rates(counted, axis.start, axis.step, axis.width)
-    down = {column for start, end in chain.outages for column in axis.find_columns(start, end)}
+    down = {column for one in chain.outages for column in axis.find_columns(one.start, chain.find_end(one))}
     peak = max(rate or 0.0 for rate in rates)
     tallest = 8 * rows - (2 if rows == 1 else 4)  # in eighths of a row, leaving space below the line above
     chart = [[_BLANK] * len(rates) for _ in range(rows)]
@@ -189,11 +193,11 @@ def _draw_axis(chain: ChainPulse, axis: _TimeAxis, canvas: Canvas, note: str = "
     """Label the outages, newest first, and then the ends of the axis, skipping labels that would overlap."""
     width = axis.width
     labels = []
-    for start, end in reversed(chain.outages):
-        columns = axis.find_columns(start, end)
+    for outage in reversed(chain.outages):
+        columns = axis.find_columns(outage.start, chain.find_end(outage))
         if columns:
-            words = f" down {_format_seconds((end or axis.now) - start)} ".center(len(columns) - 2, "─")
-            text = f"╰{words}{'─' if end is None else '╯'}"
+            words = f" {_describe_outage(outage)} ".center(len(columns) - 2, "─")
+            text = f"╰{words}{'─' if outage.end is None else '╯'}"
             labels.append((columns.start - (len(text) - len(columns)) // 2, text, "bold red"))
     labels += [(0, f"{_format_seconds(width * axis.step)} ago ", "dim"), (width, " now", "dim")]
     cells = [_BLANK] * width
@@ -204,17 +208,24 @@ def _draw_axis(chain: ChainPulse, axis: _TimeAxis, canvas: Canvas, note: str = "
     return canvas.fit(" " * axis.indent, *_join_cells(cells), "  ", (note, "dim"))
 
 
+def _describe_outage(outage: Outage) -> str:
+    if outage.end is None:  # the headline counts the time
+        return "down"
+    seconds = _format_seconds(outage.end - outage.start)
+    return f"down {seconds}" if outage.is_start_known else f"down at least {seconds}"
+
+
 def _describe_traffic(chain: ChainPulse, now: float) -> Span:
     history = chain.history
     reading = history.find_current(now)
     quiet = history.measure_quiet_time()
-    if chain.down_since is not None:
-        return f"down {_format_seconds(now - chain.down_since)}", "bold red"
+    if chain.state == "down" and not history.list_rates("transactions", now - _SAMPLE_WAIT, _SAMPLE_WAIT, 1)[0]:
+        return "down", "bold red"
     if reading is None:
         return "unknown", "dim"
     if reading.is_behind:
         return "catching up", "dim"
-    if chain.key.channel and quiet >= _IDLE_SECONDS:
+    if chain.key.channel and chain.state in ("running", "degraded") and quiet >= _IDLE_SECONDS:
         return "idle", "bold"
     rate = _format_rate(history, "transactions" if chain.has_transactions else "blocks", now)
     if rate:

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
 
-from bevel_tui.records.objects import Object
+from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
+from bevel_tui.sandbox.ledgers.common.process_counters import find_baseline
 from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT, RunningNode
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, WrittenBlock
 from bevel_tui.sandbox.ledgers.fabric.orderers import record_raft_progress
 from bevel_tui.sandbox.workloads.connections import are_separated
 from bevel_tui.sandbox.workloads.service_backends import find_pod_component
-from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
+from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 
 def render_metrics_page(world: World, component: Component) -> str | None:
@@ -26,7 +28,7 @@ def render_metrics_page(world: World, component: Component) -> str | None:
     lines = [
         line
         for name, channel in channels
-        for line in _generate_channel_metrics(world, name, channel, site, pod, running)
+        for line in _generate_channel_metrics(world, name, channel, component, running)
     ]
     lines += (f"{line} {count}" for line, count in world.ledger(Ledgers).counters[pod["metadata"]["uid"]].items())
     return "\n".join(["# simulated", *lines, ""])
@@ -51,15 +53,32 @@ def _count_known_peers(world: World, channel: SimulatedChannel, peer: RunningNod
     return sum("CORE_PEER_GOSSIP_ENDPOINT" in other for other in others)
 
 
+def _count_transactions(channel: str, committed: Sequence[WrittenBlock]) -> Iterator[str]:
+    """Yield a peer's transaction counters, which only exist once it has committed a block since its start."""
+    counts: Counter[tuple[str, str, int]] = Counter()
+    for block in committed:
+        content = block.transaction
+        if "chaincode" in content:
+            counts[f"{content['chaincode']}:{content['version']}", "ENDORSER_TRANSACTION", block.code] += 1
+        else:
+            counts["unknown", "CONFIG", block.code] += 1
+    for (chaincode, kind, code), count in counts.items():
+        labels = f'chaincode="{chaincode}",channel="{channel}",transaction_type="{kind}"'
+        yield f'ledger_transaction_count{{{labels},validation_code="{VALIDATION_CODES[code]}"}} {count}'
+
+
 def _generate_channel_metrics(
-    world: World, name: str, channel: SimulatedChannel, site: Site, pod: Object, running: Mapping[str, RunningNode]
+    world: World, name: str, channel: SimulatedChannel, component: Component, running: Mapping[str, RunningNode]
 ) -> Iterator[str]:
+    site = component.site
+    pod = component.pod
     peer, orderer = (
         blocks.identify_component(find_pod_component(world, site, pod, port)) for port in (PEER_PORT, ORDERER_PORT)
     )
     if peer in channel.peers:
-        height = replication.read_copy(world, channel, peer).height
-        yield f'ledger_blockchain_height{{channel="{name}"}} {height}'
+        copy = replication.read_copy(world, channel, peer)
+        yield from _count_transactions(name, copy.blocks[find_baseline(world, component, len(copy.blocks), name) :])
+        yield f'ledger_blockchain_height{{channel="{name}"}} {copy.height}'
         known_count = _count_known_peers(world, channel, RunningNode(site, pod))
         yield f'gossip_membership_total_peers_known{{channel="{name}"}} {known_count}'
     for node in channel.outsiders.keys() & {peer, orderer}:

@@ -1,0 +1,144 @@
+"""Lay out the dashboard's node table, and describe the selected node.
+
+Restarts, CPU, memory and certificate expiry fit in 80 columns. A wider terminal adds the other columns.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from bevel_tui.diagnosis.certificate_list import SOON, format_day
+from bevel_tui.diagnosis.node_certificates import find_node_certificate
+from bevel_tui.records.certificate import Certificate
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.views.dashboard.node_rows import NodeRow
+from bevel_tui.views.dashboard.pod_usage import Usage, UsageHistory, draw_cpu_trend, format_cpu, format_memory
+from bevel_tui.views.drawing import name_role
+from bevel_tui.views.state_labels import Line, Span, draw_sign, strip_styles, style
+from bevel_tui.views.text_width import Canvas, measure, wrap
+from bevel_tui.views.time_formats import format_time_left
+
+#: the title of the CPU chart, which is read together with the column before it
+_TREND = " "
+#: columns that are added in this order while there is room
+_OPTIONAL_COLUMNS = ("Block", _TREND, "Cluster", "Peers", "Age", "Version", "Kubernetes node")
+_NUMBER_COLUMNS = frozenset({"Block", "Peers", "Restarts", "CPU", "Memory", "Cert", "Age"})
+_MISSING = ("-", "dim")
+_CELL_PADDING = 2
+
+
+class NodeVitals(NamedTuple):
+    """A node with its usage and the first of its certificates to expire. Each is None if it is unknown."""
+
+    row: NodeRow
+    usage: Usage | None
+    certificate: Certificate | None
+
+
+def sort_nodes(rows: Sequence[NodeRow]) -> list[NodeRow]:
+    """Keep the nodes with problems first, and move those that rarely log anything to the end."""
+
+    def rank(row: NodeRow) -> int:
+        if row.condition.state in ("failed", "warning"):
+            return 0
+        role = name_role(row.name, row.organization.place.organization or "")
+        return {"peer": 1, "validator": 1, "member": 1, "orderer": 2, "CA": 4}.get(role, 3)
+
+    return sorted(rows, key=rank)
+
+
+def collect_vitals(row: NodeRow, snapshot: Snapshot, history: UsageHistory) -> NodeVitals:
+    """Look up a node's usage and certificate."""
+    if row.workload is None:
+        return NodeVitals(row, None, None)
+    place = (row.workload.cluster, row.workload.namespace or "")
+    hosts = {endpoint.host for endpoint in row.endpoints if endpoint.host}
+    return NodeVitals(row, history.find(*place, row.pod), find_node_certificate(snapshot, *place, row.name, hosts))
+
+
+def name_node(row: NodeRow) -> str:
+    """Return a name such as ``carrier/peer0``, leaving out the organization if the release is named after it."""
+    organization = row.organization.place.organization
+    return row.name if f"-{organization}-" in f"-{row.name}-" else f"{organization}/{row.name}"
+
+
+def draw_columns(nodes: Sequence[NodeVitals], room: int) -> dict[str, list[Line]]:
+    """Return the cells of each column by its title. Columns without any value are left out."""
+    has_networks = len({node.row.organization.place.network for node in nodes}) > 1
+    rows = [_make_cells(node, has_networks=has_networks) for node in nodes]
+    columns = {}
+    for title in rows[0] if rows else ():
+        cells = [row[title] for row in rows]
+        if any(strip_styles(cell) not in ("", "-") for cell in cells):
+            columns[title] = _align_right(title, cells) if title in _NUMBER_COLUMNS else cells
+    chosen = _choose_titles(columns, room)
+    return {title: cells for title, cells in columns.items() if title in chosen}
+
+
+def _align_right(title: str, cells: Sequence[Line]) -> list[Line]:
+    width = max(len(title), *map(measure, cells))
+    return [((" " * (width - measure(cell)), ""), *cell) for cell in cells]
+
+
+def _choose_titles(columns: Mapping[str, Sequence[Line]], room: int) -> set[str]:
+    widths = {title: _CELL_PADDING + max(len(title), *map(measure, cells)) for title, cells in columns.items()}
+    chosen = widths.keys() - _OPTIONAL_COLUMNS
+    for title in _OPTIONAL_COLUMNS:
+        if title in widths and widths[title] + sum(widths[other] for other in chosen) <= room:
+            chosen.add(title)
+    return chosen
+
+
+def _make_cells(node: NodeVitals, *, has_networks: bool) -> dict[str, Line]:
+    row, usage, certificate = node
+    place = row.organization.place
+    state = row.condition.state
+    spans = {
+        "Network": (place.network if has_networks else "", "dim"),
+        "Cluster": (place.cluster, "dim"),
+        "State": (row.condition.words, style(state)),
+        "Block": _MISSING if row.height is None else (f"{row.height:,}", ""),
+        "Peers": _MISSING if row.peers is None else (str(row.peers), ""),
+        "Restarts": (str(row.restarts), "yellow" if row.restarts else "dim") if row.pod else _MISSING,
+        "CPU": (format_cpu(usage.millicores[-1]).rjust(3), "") if usage else _MISSING,
+        _TREND: (draw_cpu_trend(usage.millicores) if usage else "", "cyan"),
+        "Memory": (format_memory(usage.memory), "") if usage else _MISSING,
+        "Cert": _draw_time_left(certificate.left) if certificate else _MISSING,
+        "Age": (row.age, "dim"),
+        "Version": (row.version, "dim"),
+        "Kubernetes node": (row.machine, "dim"),
+    }
+    name = (draw_sign(state), (name_node(row), "bold" if state in ("failed", "warning") else ""))
+    return {"  Node": name, **{title: (span,) for title, span in spans.items()}}
+
+
+def _draw_time_left(seconds: float) -> Span:
+    if seconds <= 0:
+        return "expired", "bold red"
+    return f"{seconds // 86400:.0f}d", "yellow" if seconds < SOON else ""
+
+
+def describe_node(node: NodeVitals, canvas: Canvas) -> list[Line]:
+    """Draw the details that do not fit in the table, including why a figure is missing."""
+    row, usage, certificate = node
+    state, words, reason = row.condition
+    lines = wrap(canvas, (words.capitalize(), style(state)), f": {reason}", hang=0) if reason else []
+    facts = {
+        "Address": row.addresses[0] if row.addresses else "",
+        "Certificate": _describe_certificate(certificate),
+        "Usage": "unknown: the metrics API has no sample, or cannot be read" if row.pod and usage is None else "",
+        "Pod": f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else "",
+        "Runs on": f"Kubernetes node {row.machine} in {row.organization.place.cluster}" if row.machine else "",
+        "Version": row.version,
+    }
+    return [*lines, *(canvas.fit((f"{label:<13}", "dim"), text) for label, text in facts.items() if text)]
+
+
+def _describe_certificate(certificate: Certificate | None) -> str:
+    if certificate is None:
+        return "none found in readable Secrets or TLS handshakes"
+    day = format_day(certificate.not_after)
+    if certificate.left <= 0:
+        return f"expired on {day} ({certificate.place})"
+    return f"expires on {day}, in {format_time_left(certificate.left)} ({certificate.place})"
