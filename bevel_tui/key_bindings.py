@@ -64,6 +64,7 @@ _ADDED: dict[str, str] = {
     "down": "j", "up": "k", "leave": "q", "start.open": "enter",
     "hosts.down": "down", "hosts.first": "home", "hosts.last": "end", "hosts.left": "left", "hosts.open": "enter",
     "hosts.page-down": "pagedown", "hosts.page-up": "pageup", "hosts.right": "right", "hosts.up": "up",
+    "check.decline": "n", "choice.decline": "n,q", "copy.decline": "n,q", "dialog.decline": "n,q",
     "reach.connect": "o", "reach.watch": "w",
     "adopt.save": "ctrl+s", "adopt.watch": "w", "clusters.login": "L", "connect.save": "ctrl+s",
     "dashboard.connect": "o", "dashboard.copy": "y", "dashboard.filter": "u", "dashboard.all-checks": "v",

@@ -1,6 +1,6 @@
 from bevel_tui.key_bindings import DEFAULTS, NO_KEY, complete_keymap
 
-DIALOGS = ("check.", "copy.", "help.")
+DIALOGS = ("check.", "choice.", "copy.", "dialog.", "help.")
 #: the bindings that may share a letter, because they mean the same
 MEANINGS = {
     "B": {"network.back-up", "run.back-up"},
@@ -15,6 +15,7 @@ MEANINGS = {
     "o": {"dashboard.connect", "reach.connect"},
     "r": {"run.reach", "reach.again", "dashboard.checks", "adopt.read"},
     "u": {"panel.needs", "reach.problems", "dashboard.filter", "dashboard.root"},
+    "v": {"reach.all", "dashboard.all-checks"},
     "w": {"run.watch", "reach.watch", "adopt.watch"},
     "y": {name for name in DEFAULTS if name.endswith(".copy")},
 }

@@ -17,7 +17,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from textual import constants, on, work
+from textual import constants, on
 from textual.app import App, SystemCommand
 from textual.binding import Binding, BindingType
 from textual.dom import DOMNode
@@ -29,6 +29,7 @@ from textual.widgets import Input, OptionList
 from bevel_tui.key_bindings import DEFAULTS, complete_keymap
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.ui import login_suspend, signals
+from bevel_tui.ui.activity import Activities, activity
 from bevel_tui.ui.base import close_screens_above
 from bevel_tui.ui.chosen_theme import read_theme, save_theme
 from bevel_tui.ui.key_order import OrderedKeys
@@ -107,6 +108,7 @@ class BevelApp(OrderedKeys):
         self._has_few_colours = False
         super().__init__()
         self.clock = clock
+        self.activities = Activities(self)
         #: The runs started from any screen. A run continues after its screen is closed.
         self.sessions: list[Session] = []
         self._first = first
@@ -333,7 +335,7 @@ class BevelApp(OrderedKeys):
             self.notify(f"Stopping the {_join_run_titles(running)} now.", severity="warning")
         self._exit_after(running, _STOP_TIMEOUT, self._exit_interrupted)
 
-    @work(name="leaving")
+    @activity("Stopping before quitting", restarts=True)
     async def _exit_after(self, running: list[Session], limit: float | None, leave: Callable[[], None]) -> None:
         with suppress(TimeoutError):  # `on_unmount` cancels any run that is still active
             await asyncio.wait_for(_wait_for_runs(running), limit)
@@ -360,13 +362,13 @@ class BevelApp(OrderedKeys):
         self.exit(last.exit_code if last is not None else 0)
 
     def _confirm_losing_work(self, lost: list[str]) -> None:
-        from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
+        from bevel_tui.ui.widgets.dialog import make_no_button, make_yes_button, show_choice_dialog
 
-        leave = DialogButton("q", "Quit", self._exit_with_run_code, danger=True)
-        self._quit_dialog = show_choice_dialog(self, "Quit?", "\n".join(lost), DialogButton("b", "Back"), leave)
+        leave = make_yes_button("Quit", self._exit_with_run_code, alias="q")
+        self._quit_dialog = show_choice_dialog(self, "Quit?", "\n".join(lost), make_no_button("Back"), leave)
 
     def _confirm_stopping_runs(self, running: list[Session], lost: list[str]) -> None:
-        from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
+        from bevel_tui.ui.widgets.dialog import DialogButton, make_no_button, make_yes_button, show_choice_dialog
 
         consequence = "Nothing is removed from the clusters. The next run resumes from here."
         if all(session.deployment is not None and session.deployment.rehearsal for session in running):
@@ -375,9 +377,9 @@ class BevelApp(OrderedKeys):
             self,
             "Quit?",
             "\n\n".join((f"Quitting stops the {_join_run_titles(running)}.", consequence, *lost)),
-            DialogButton("k", "Keep watching"),
+            make_no_button("Keep watching"),
             DialogButton("f", "Finish the running steps, then quit", partial(self._quit_after_steps, running)),
-            DialogButton("q", "Stop now and quit (or press Ctrl+C)", self._quit_now, danger=True),
+            make_yes_button("Stop now and quit (or press Ctrl+C)", self._quit_now, alias="q"),
             until=partial(_wait_for_runs, running),
         )
 

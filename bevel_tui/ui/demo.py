@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, ClassVar
 from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
+from bevel_tui.ui.activity import activity
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import close_screens_above
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
@@ -163,6 +164,7 @@ class DemoApp(BevelApp):
             return self.guide.move is not None
         return super().check_action(action, parameters)
 
+    @activity("Preparing the next stage")
     async def action_next(self) -> None:
         """Make the guide's next move. The user can advance without having found or repaired a fault."""
         if self._deployment is not None:

@@ -15,6 +15,7 @@ from __future__ import annotations
 import difflib
 import io
 import os
+import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -58,6 +59,14 @@ async def settle(pilot: Pilot[Any]) -> None:
         await pilot._wait_for_screen()
         quiet = 0 if _busy(pilot.app) else quiet + 1
         pilot.app.screen._on_timer_update()
+
+
+async def wait_for_text(pilot: Pilot[Any], *texts: str) -> None:
+    """Wait until the terminal shows all of the texts."""
+    deadline = time.monotonic() + 30
+    while not all(text in picture(pilot.app) for text in texts):
+        assert time.monotonic() < deadline, f"{texts} did not appear:\n{picture(pilot.app)}"
+        await pilot.pause(0.1)
 
 
 def _busy(app: App[Any]) -> bool:

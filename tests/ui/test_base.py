@@ -216,7 +216,7 @@ async def test_quitting_asks_while_a_run_goes_on():
         await pilot.press("ctrl+q")
         await settle(pilot)
         assert app.screen.is_modal and session.title in picture(app)
-        await pilot.press("k")
+        await pilot.press("n")
         await settle(pilot)
         assert session.running
         await pilot.press("ctrl+q")

@@ -237,7 +237,7 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
             await ann.sees("Your networks", network.name)
             app.screen._adopt_network()
             await ann.expect_screen("nothing-to-adopt", "Nothing to adopt")
-            await ann.presses("b")
+            await ann.presses("escape")
 
             await ann.goes_to_network(network.name)
             await app.screen.run_action("manage('close')")

@@ -33,14 +33,12 @@ def _deploy_edits(app: App[int], network: Network, setup: Setup) -> None:
 async def manage_deployed(app: App[int], session: Session, verb: str, setup: Setup | None = None) -> None:
     """Start a `NetworkActions` action on the network that a run has deployed. Raises BevelError."""
     from bevel_tui.api.inventory import read_deployed
-    from bevel_tui.ui.widgets.dialog import show_waiting
     from bevel_tui.ui.wizard.network_actions import NetworkActions
 
     if session.deployed is None or session.deployment is None:
         return
     network, options = session.deployed
-    with show_waiting(app, f"Reading {network.name} from its clusters..."):
-        network = await read_deployed(network, kubeconfig=options.kubeconfig) or network
+    network = await read_deployed(network, kubeconfig=options.kubeconfig) or network
     if setup is None:
         setup = create_setup(options.kubeconfig, session.deployment.preset, rehearsal=session.deployment.rehearsal)
     actions = NetworkActions(app, setup, network, simulated=bool(session.view.simulated), on_backup=session.note_backup)

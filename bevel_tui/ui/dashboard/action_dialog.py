@@ -14,12 +14,21 @@ from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
-from bevel_tui.ui.widgets.dialog import CLOSE, NOT_NOW, DialogButton, ask_minutes, show_choice_dialog, show_waiting
+from bevel_tui.ui.widgets.dialog import (
+    CLOSE,
+    NOT_NOW,
+    DialogButton,
+    ask_minutes,
+    make_yes_button,
+    show_choice_dialog,
+)
 from bevel_tui.views import text_width
 from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
+    from textual.app import App
     from textual.screen import Screen
 
     from bevel_tui.ui.deployment.session import Session
@@ -81,20 +90,26 @@ def confirm_fixes(
     """Ask for a single confirmation of several actions of one kind, then run them in order until one fails."""
     text = "\n\n".join(clean(f"{action.subject or action.name}: {action.effect}") for action in actions)
 
-    def start() -> None:
-        screen.run_worker(_run_actions(screen, source, actions, group), name=actions[0].kind)
-
+    start = partial(_start_actions, screen, source, actions, group)
     title = f"{format_action_label(*actions)}?"
-    show_choice_dialog(screen.app, title, text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
+    show_choice_dialog(screen.app, title, text, NOT_NOW, make_yes_button("Do it", start, alias="d"))
+
+
+def _start_actions(
+    screen: Screen[None], source: SnapshotSource, actions: Sequence[Action], subjects: Sequence[Subject]
+) -> None:
+    """Run confirmed actions. They belong to the application, so that leaving the screen does not interrupt them."""
+    work = partial(_run_actions, screen.app, source, actions, subjects)
+    start_activity(screen.app, format_action_label(*actions), work, group=actions[0].command)
 
 
 async def _run_actions(
-    screen: Screen[None], source: SnapshotSource, actions: Sequence[Action], subjects: Sequence[Subject]
+    app: App[int], source: SnapshotSource, actions: Sequence[Action], subjects: Sequence[Subject]
 ) -> None:
     repair = source.describe_repair(actions, subjects)
     for action in actions:
         result = await source.act(action)
-        screen.notify(clean(result.message), severity="information" if result.ok else "error")
+        app.notify(clean(result.message), severity="information" if result.ok else "error")
         if action.kind != "rerun-checks":
             source.follow_repair(repair, "" if result.ok else result.message)
         if not result.ok:
@@ -137,8 +152,7 @@ def _preview_and_confirm(screen: Screen[None], source: SnapshotSource, about: Su
 
     async def preview(list_effects: Callable[[str], Awaitable[list[str]]]) -> None:
         try:
-            with show_waiting(screen.app, clean(f"Comparing network {action.network} with its deployed preset...")):
-                effects = await list_effects(str(action.network))
+            effects = await list_effects(str(action.network))
         except BevelError as error:
             effects = [f"Cannot preview the changes: {error.message}"]
         if screen.is_current:
@@ -147,7 +161,7 @@ def _preview_and_confirm(screen: Screen[None], source: SnapshotSource, about: Su
     if action.objection:
         _show_objection(screen, action)
     elif action.kind == "retry-release" and action.network is not None and source.preview is not None:
-        screen.run_worker(preview(source.preview), name="preview", group="preview", exclusive=True)
+        start_activity(screen, "Previewing the repair", partial(preview, source.preview), restarts=True)
     else:
         _confirm_action(screen, source, about, action)
 
@@ -169,7 +183,7 @@ def _confirm_action(
 ) -> None:
     def start() -> None:
         if action.kind != "retry-release":
-            screen.run_worker(_run_actions(screen, source, [action], [about]), name=action.kind)
+            _start_actions(screen, source, [action], [about])
         elif source.retry is None or action.network is None:
             screen.notify(clean(f"Run this command: {action.command}"), severity="warning")
         else:
@@ -180,7 +194,7 @@ def _confirm_action(
     command = shorten_command(action.shell_command)
     if command:
         text += "\n\nEquivalent command:\n" + _wrap_command(command)
-    show_choice_dialog(screen.app, clean(action.title), text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
+    show_choice_dialog(screen.app, clean(action.title), text, NOT_NOW, make_yes_button("Do it", start, alias="d"))
 
 
 def extend_run(screen: Screen[None], source: SnapshotSource, runs: Sequence[Session]) -> None:

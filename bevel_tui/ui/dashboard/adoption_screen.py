@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
 from rich.text import Text
-from textual import on, work
+from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Container, VerticalScroll
@@ -22,6 +22,7 @@ from textual.widgets import DataTable, Static
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.text_files import replace_file
+from bevel_tui.ui.activity import activity
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.help import with_help
@@ -35,7 +36,6 @@ from bevel_tui.views.state_labels import clean
 if TYPE_CHECKING:
     from bevel_tui.operations.adopt.releases_to_networks import Adopted, RunningNetwork
 
-_READING = "Reading the clusters. This takes a few seconds."
 _CHOOSE = "Press Enter to see the preset that describes the network."
 _NONE_FOUND = (
     "No other networks were found.\n\nIf Argo CD deployed your network, the kubeconfig also needs a context for the cluster where Argo CD "
@@ -72,11 +72,11 @@ class AdoptionScreen(BaseScreen):
         self.set_focus(self.query_one("#running"))
         self.action_read()
 
-    @work(group="read", exclusive=True)
+    @activity("Reading the clusters", group="read")
     async def action_read(self) -> None:
         from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError
 
-        self._show_message(_READING)
+        self._show_message("")
         try:
             networks = await self._tools.find()
         except NoNetworkError:
@@ -97,9 +97,8 @@ class AdoptionScreen(BaseScreen):
         self.query_one("#told", Static).update(Content("\n".join(map(clean, text.split("\n")))))
 
     @on(DataTable.RowSelected)
-    @work(group="read", exclusive=True)
+    @activity("Generating the preset", group="read", restarts=True)
     async def _open_preset(self, event: DataTable.RowSelected) -> None:
-        self._show_message("Generating the preset...")
         try:
             adopted = await asyncio.to_thread(self._found[int(str(event.row_key.value))].describe)
         except BevelError as error:

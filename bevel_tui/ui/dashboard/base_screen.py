@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 from collections.abc import Iterable
+from contextlib import ExitStack
 from functools import partial
 from typing import ClassVar
 
@@ -17,6 +18,7 @@ from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.shell import kubectl
+from bevel_tui.ui.activity import activity, show_activity, start_activity
 from bevel_tui.ui.base import FILTER, BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import extend_run, offer_actions
 from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource, Tab
@@ -24,7 +26,7 @@ from bevel_tui.ui.deployment.session import get_host
 from bevel_tui.ui.help import Hint
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.dialog import notify_errors, show_waiting
+from bevel_tui.ui.widgets.dialog import notify_errors
 from bevel_tui.ui.widgets.table import Table
 from bevel_tui.views.deployment.run_problems import list_record_texts
 from bevel_tui.views.objects import ScreenSubject
@@ -71,10 +73,15 @@ class SourceScreen(BaseScreen):
         super().__init__()
         self.source = source
         self._drawn_revision = -1
+        self._first_read = ExitStack()
 
     def on_mount(self) -> None:
+        self._first_read.enter_context(show_activity(self.app, "Reading the clusters"))
         self.set_interval(REDRAW_PERIOD, self.redraw)
         self.redraw()
+
+    def on_unmount(self) -> None:
+        self._first_read.close()
 
     def on_screen_resume(self) -> None:
         self.redraw()
@@ -85,6 +92,8 @@ class SourceScreen(BaseScreen):
 
     def redraw(self) -> None:
         """Redraw the screen if it is visible and the source has changed."""
+        if self.source.snapshot is not None or self.source.problem is not None:
+            self._first_read.close()
         is_hidden = not self.is_current and self._drawn_revision >= 0
         if is_hidden or self.source.revision == self._drawn_revision or self.source.snapshot is None:
             return
@@ -141,14 +150,15 @@ class SourceScreen(BaseScreen):
             texts = [("Command", finding.command)] if finding.command else []
             texts.append(("Finding", format_problem(from_finding(finding), evidence=True)))
             if finding.code in list_codes("needs-records"):
-                self.run_worker(self._offer_records(finding, texts), name="records", group="records", exclusive=True)
+                self._offer_records(finding, texts)
             else:
                 self.app.push_screen(CopyDialog(*texts))
 
+    @activity("Reading the DNS records", restarts=True)
     async def _offer_records(self, finding: Finding, texts: list[tuple[str, str]]) -> None:
         """Open the copy dialog with the cluster's DNS records in each provider's format, followed by `texts`."""
         records: list[tuple[str, str]] = []
-        with notify_errors(self.app), show_waiting(self.app, "Reading the DNS records..."):
+        with notify_errors(self.app):
             records = list_record_texts(await self.source.read_unready_domains(finding.cluster))
         if self.is_current:
             self.app.push_screen(CopyDialog(*records, *texts))
@@ -161,8 +171,7 @@ class SourceScreen(BaseScreen):
     def action_checks(self) -> None:
         """Rerun the reachability checks for all networks. Results appear as they arrive."""
         if self.source.watch is not None:
-            self.notify("Running the reachability checks.")
-            self.run_worker(self.source.watch.probe(), name="checks", exclusive=True, group="checks")
+            start_activity(self, "Running the checks", self.source.watch.probe)
 
     def action_shell(self) -> None:
         """Suspend the application and run the user's $SHELL.

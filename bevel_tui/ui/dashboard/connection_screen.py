@@ -6,11 +6,11 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, ClassVar
 
-from textual import work
 from textual.binding import Binding, BindingType
 
 from bevel_tui import api
 from bevel_tui.api.simulation import read_loopback_routes
+from bevel_tui.ui.activity import activity
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.text_screen import TextScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
@@ -62,7 +62,7 @@ class ConnectionScreen(TextScreen):
         if self._simulated:
             self._read_loopbacks()
 
-    @work(group="loopbacks")
+    @activity("Reading the local ports")
     async def _read_loopbacks(self) -> None:
         routes = await read_loopback_routes(self._network, kubeconfig=self._kubeconfig)
         self._loopbacks = find_loopbacks(self._endpoints, self._gateways, routes)
@@ -88,9 +88,8 @@ class ConnectionScreen(TextScreen):
         dialog = FileDialog("Folder for the files", f"{self._network.name}-connection", saving=True)
         show_dialog(self.app, dialog, self._write_files)
 
-    @work(exclusive=True)
+    @activity("Saving the connection files")
     async def _write_files(self, folder: Path) -> None:
-        self.notify("Reading the certificates and genesis from the clusters.")
         with notify_errors(self.app):
             summary_lines = await self._tools.connect(self._network, folder)
             self.notify("\n".join(map(clean, summary_lines)), title="Connection files", timeout=10)

@@ -5,10 +5,9 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import Awaitable, Callable
-from contextlib import aclosing
+from contextlib import ExitStack, aclosing
 from typing import ClassVar
 
-from textual import work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal
@@ -21,6 +20,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction
 from bevel_tui.records.text.shell import quoted
+from bevel_tui.ui.activity import activity, show_activity
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.base_screen import RowTable
 from bevel_tui.ui.dashboard.transaction_panel import TransactionPanel
@@ -142,10 +142,7 @@ class LedgerScreen(BaseScreen):
             super().action_back()
 
     def action_send(self) -> None:
-        """Prompt for a transaction and send it, unless another one is still in progress."""
-        sending = (worker for worker in self.workers if worker.group == "send" and worker.node is self)
-        if all(worker.is_finished for worker in sending):
-            self.run_worker(self._sent.send_transaction(), name="send", group="send")
+        self._sent.ask_for_call()
 
     async def _mark_simulated(self, find_simulated: Callable[[], Awaitable[bool]]) -> None:
         self._simulated = self.header.simulated = await find_simulated()
@@ -153,16 +150,21 @@ class LedgerScreen(BaseScreen):
     async def _read(self) -> None:
         """Follow the ledger and apply its updates to the view, retrying after a delay if it cannot be read."""
         while True:
+            waiting = ExitStack()
+            waiting.enter_context(show_activity(self.app, "Reading the ledger"))
             try:
                 entries = follow_ledger(self._network, self._query, kubeconfig=self._kubeconfig, pods=self._pods)
                 async with aclosing(entries):
                     async for entry in entries:
+                        waiting.close()
                         self._problem = ""
                         self._view.apply(entry)
                         self._needs_redraw = True
                 return
             except BevelError as error:
                 self._problem = f"{error.message} {error.remedy}"
+            finally:
+                waiting.close()
             await asyncio.sleep(_RETRY_AFTER)
             self._view = LedgerView(self._organization)
 
@@ -242,7 +244,7 @@ class LedgerScreen(BaseScreen):
         if re.fullmatch(r"(0x)?[0-9a-fA-F]{64}|[0-9]+", event.pattern):
             self._open_entry(event.pattern)
 
-    @work(group="find", exclusive=True)
+    @activity("Searching the ledger", restarts=True)
     async def _open_entry(self, name: str) -> None:
         entry = self._view.find_entry(name)
         if entry is None and not self._pods:

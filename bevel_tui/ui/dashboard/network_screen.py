@@ -5,19 +5,24 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from textual import work
 from textual.binding import Binding
 
 from bevel_tui.api.evidence import read_secret_values
 from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.network.model import Network
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.ui.activity import activity
 from bevel_tui.ui.dashboard.base_screen import SourceScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.network_keys import MANAGE, VERBS
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.dialog import NOT_NOW, DialogButton, notify_errors, show_choice_dialog
+from bevel_tui.ui.widgets.dialog import (
+    NOT_NOW,
+    make_yes_button,
+    notify_errors,
+    show_choice_dialog,
+)
 from bevel_tui.views.checks import is_closable
 from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.open_items import choose_verb
@@ -72,7 +77,7 @@ class NetworkScreen(SourceScreen):
             return self._tools is not None
         return super().check_action(action, parameters)
 
-    @work(group="prompt", exclusive=True)
+    @activity("Writing the prompt")
     async def action_prompt(self) -> None:
         """Show the findings as a prompt for an AI assistant, for the user to review and copy. Nothing is sent."""
         snapshot = self.source.snapshot
@@ -129,12 +134,11 @@ class NetworkScreen(SourceScreen):
         network = self._find_network()
         if network is not None:
             text = f"This starts a short-lived pod in each cluster that hosts network {clean(network.name)}."
-            test = DialogButton("t", "Test", partial(self._test_paths, self._tools, network))
+            test = make_yes_button("Test", partial(self._test_paths, self._tools, network), danger=False, alias="t")
             show_choice_dialog(self.app, "Test the connections between the clusters?", text, NOT_NOW, test)
 
-    @work(group="paths", exclusive=True, description="paths")
+    @activity("Testing the links", group="paths")
     async def _test_paths(self, tools: CliCallbacks, network: Network) -> None:
-        self.notify("Testing the connections. This takes a few seconds.")
         self.action_tab("checks")
         self.source.link_tests.begin()
         with notify_errors(self.app):

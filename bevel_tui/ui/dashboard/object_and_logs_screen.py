@@ -19,6 +19,7 @@ from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.kubernetes.foreign_values import mask_foreign_values
 from bevel_tui.records.objects import MutableObject, get_mutable
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.ui.activity import activity
 from bevel_tui.ui.dashboard.base_screen import ACT, SourceScreen
 from bevel_tui.ui.dashboard.log_box import LogBox
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, Tab
@@ -85,11 +86,12 @@ class ObjectScreen(SourceScreen):
         title = f"{subject.kind} {subject.name}"
         self.header.crumbs = tuple(part for part in (subject.cluster, subject.namespace, title) if part)
         self.query_one("#below").border_subtitle = clean(title)
-        self.run_worker(self._read_object(), name="object", group="object")
+        self._read_object()
         self.action_tab(self._tab if self._tab != "logs" or self._has_logs else "events")
 
     # ------------------------------------------------------------ YAML, state and events
 
+    @activity("Reading the object")
     async def _read_object(self) -> None:
         if self.source.watch is None:
             return

@@ -14,7 +14,8 @@ from bevel_tui.records.contracts import Contract, ContractCall, ContractResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import NodeHeight
 from bevel_tui.records.text.shell import quoted
-from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, show_error
+from bevel_tui.ui.activity import activity
+from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, show_dialog, show_error
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views import ledger_explorer, text_width
 from bevel_tui.views.state_labels import Line, clean, glyph, style
@@ -39,8 +40,9 @@ class TransactionPanel(Lines):
         self._typed = ""
         self._outcome: ContractResult | BevelError | None = None
 
-    async def send_transaction(self) -> None:
-        """Prompt for a contract call and send it. This must be run in a worker."""
+    @activity("Reading the contracts", group="send")
+    async def ask_for_call(self) -> None:
+        """Prompt for a contract call and send it, unless another one is still in progress."""
         try:
             known = await contracts.list_contracts(self._network, kubeconfig=self._kubeconfig)
         except BevelError as error:
@@ -50,9 +52,10 @@ class TransactionPanel(Lines):
         text = _describe_contracts(known)
         question = DialogQuestion("Contract, function and arguments", self._typed, placeholder)
         dialog = QuestionDialog("Send a transaction", text, [question], verb="Send", find_input_error=_validate_call)
-        answers = await self.app.push_screen_wait(dialog)
-        if answers is None:
-            return
+        show_dialog(self.app, dialog, lambda answers: self._send_call(answers, known))
+
+    @activity("Sending the transaction", group="send")
+    async def _send_call(self, answers: Sequence[str], known: Sequence[Contract]) -> None:
         self._typed = answers[0]
         words = shlex.split(self._typed) or ["", ""]
         call = ContractCall(contract=words[0], function=words[1], arguments=tuple(words[2:]), channel=self._channel)

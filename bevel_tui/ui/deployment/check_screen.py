@@ -26,7 +26,10 @@ _MAX_WIDTH = 110
 class CheckScreen(ModalScreen[None]):
     """A dialog that lists checks, with problems first. Pressing Esc or clicking outside closes it."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,enter,q", "dismiss", "Close", id="check.close")]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("escape,enter,q", "dismiss", "Close", id="check.close"),
+        Binding("n", "dismiss", show=False, id="check.decline"),
+    ]
 
     def __init__(self, *checks: CheckResult, title: str = "") -> None:
         super().__init__()

@@ -11,7 +11,6 @@ from functools import partial
 from time import monotonic
 from typing import ClassVar
 
-from textual import work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Container, Vertical
@@ -21,6 +20,7 @@ from bevel_tui.api.contracts import has_contracts
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
+from bevel_tui.ui.activity import activity
 from bevel_tui.ui.base import BaseScreen, close_screens_above
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
@@ -480,7 +480,7 @@ class DeployScreen(BaseScreen):
         if texts:
             self.app.push_screen(CopyDialog(*texts))
 
-    @work(exclusive=True)
+    @activity("Injecting a fault")
     async def action_practise(self) -> None:
         """Inject a fault into the simulated clusters for the user to diagnose."""
         deployment = self.session.deployment
@@ -489,7 +489,7 @@ class DeployScreen(BaseScreen):
                 await deployment.practise(self.app)
                 self.session.is_past = True
 
-    @work(group="manage", exclusive=True)
+    @activity("Reading the network", restarts=True)
     async def action_manage(self, verb: str) -> None:
         """Back up or edit the deployed network."""
         deployment = self.session.deployment

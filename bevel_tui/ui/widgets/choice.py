@@ -23,7 +23,7 @@ from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
 from bevel_tui.network.wizard.labels import Label
-from bevel_tui.ui.widgets.dialog import link_keys, show_dialog
+from bevel_tui.ui.widgets.dialog import bind_decline, link_keys, show_dialog
 from bevel_tui.ui.widgets.options import DescribedOptions
 
 #: The width of a value's label, which keeps the help texts of all choices in a step aligned
@@ -257,7 +257,10 @@ class ListedChoice(Choice):
 class ChoiceList(ModalScreen[str | None]):
     """A dialog that lists all values. Its result is the selected value, or None if the user presses Esc."""
 
-    BINDINGS: ClassVar[list[BindingType]] = [Binding("escape", "dismiss(None)", "Back", id="choice.back")]
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("escape", "dismiss(None)", "Back", id="choice.back"),
+        bind_decline("choice"),
+    ]
 
     def __init__(
         self, choices: Sequence[str], value: str, *, title: str = "", describe: Callable[[str], Label] = Label

@@ -15,7 +15,7 @@ from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.widgets.dialog import link_keys
+from bevel_tui.ui.widgets.dialog import bind_decline, link_keys
 from bevel_tui.ui.widgets.options import DescribedOptions
 
 
@@ -25,6 +25,7 @@ class CopyDialog(ModalScreen[None]):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "dismiss", "Close", id="copy.close"),
         Binding("s", "save", "Save to a file", id="copy.save"),
+        bind_decline("copy"),
     ]
 
     def __init__(self, *texts: tuple[str, str]) -> None:

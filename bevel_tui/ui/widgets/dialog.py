@@ -1,6 +1,8 @@
 """Dialogs that the user answers with a single key or click, or by filling in a few fields.
 
-Esc always closes a dialog without changing anything. Every dialog lists its keys in its border, using `link_keys`.
+Esc closes every dialog without changing anything, and so do `n` and `q` outside text fields. `y` confirms a question.
+Enter chooses the focused button, which is never a destructive one at first. Other letters name the entries of a menu.
+Every dialog lists its keys in its border, using `link_keys`.
 """
 
 from __future__ import annotations
@@ -31,16 +33,34 @@ class DialogButton(NamedTuple):
     """A button in a dialog.
 
     `key` is its shortcut, and `then` is called after the dialog closes. `danger` marks a destructive choice.
+    `alias` is a second shortcut that is not shown, for compatibility.
     """
 
     key: str
     label: str
     then: Callable[[], object] = lambda: None
     danger: bool = False
+    alias: str = ""
 
 
-NOT_NOW = DialogButton("n", "Not now")
-CLOSE = DialogButton("c", "Close")
+def make_yes_button(label: str, then: Callable[[], object], *, danger: bool = True, alias: str = "") -> DialogButton:
+    """Return the button that confirms a question."""
+    return DialogButton("y", label, then, danger, alias)
+
+
+def make_no_button(label: str) -> DialogButton:
+    """Return the button that declines a question."""
+    return DialogButton("n", label)
+
+
+def bind_decline(group: str) -> Binding:
+    """Return the letters that close a dialog without text fields, with their keymap name in `group`."""
+    return Binding("n,q", "dismiss(None)", show=False, id=f"{group}.decline")
+
+
+NOT_NOW = make_no_button("Not now")
+#: The button of a dialog that asks nothing
+CLOSE = DialogButton("esc", "Close")
 
 
 class _TextDialog(ModalScreen[Result | None]):
@@ -88,6 +108,7 @@ class Dialog(_TextDialog[DialogButton]):
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "dismiss(None)", "Back", id="dialog.back"),
+        bind_decline("dialog"),
         Binding("left,up", "app.focus_previous", show=False, id="dialog.previous"),
         Binding("right,down", "app.focus_next", show=False, id="dialog.next"),
         Binding("pageup", "page(-1)", show=False, id="dialog.page-up"),
@@ -96,7 +117,7 @@ class Dialog(_TextDialog[DialogButton]):
 
     def __init__(self, title: str, text: str, answers: Sequence[DialogButton], *, until: _Until | None = None) -> None:
         super().__init__(title, text, [("escape", "Back")], "More")
-        self._answers = answers
+        self._answers = (NOT_NOW, *answers) if answers and answers[0].danger else answers
         self._until = until
         self._is_obsolete = False
 
@@ -124,12 +145,9 @@ class Dialog(_TextDialog[DialogButton]):
             self.dismiss(None)
 
     def on_key(self, event: events.Key) -> None:
-        """Choose the button with this shortcut, and stop the key from reaching the screen below.
-
-        `n` declines, even if the dialog has no button for it.
-        """
-        for answer in (*self._answers, NOT_NOW):
-            if event.character and event.character.lower() == answer.key.lower():
+        """Choose the button with this shortcut, and stop the key from reaching the screen below."""
+        for answer in self._answers:
+            if event.character and event.character.lower() in (answer.key.lower(), answer.alias):
                 event.stop()
                 self.dismiss(answer)
                 return
@@ -164,16 +182,6 @@ def ask_minutes(app: App[int], text: str, then: Callable[[int], object], until: 
 
 
 @contextmanager
-def show_waiting(app: App[int], text: str) -> Iterator[None]:
-    """Show a notification while the `with` block runs."""
-    app.notify(text, timeout=3600)
-    try:
-        yield
-    finally:
-        app.clear_notifications()
-
-
-@contextmanager
 def show_errors(app: App[int]) -> Iterator[None]:
     """Catch a BevelError from the `with` block and show it in a dialog with its remedy."""
     try:
@@ -193,7 +201,7 @@ def notify_errors(app: App[int], title: str = "") -> Iterator[None]:
 
 def show_error(app: App[int], error: BevelError) -> None:
     """Show an error and its remedy in a dialog."""
-    show_choice_dialog(app, "Error", format_error(error), DialogButton("o", "OK"))
+    show_choice_dialog(app, "Error", format_error(error), CLOSE)
 
 
 class DialogQuestion(NamedTuple):

@@ -18,6 +18,8 @@ class Header(Widget):
     network: reactive[str] = reactive("")
     #: A short warning about the network
     note: reactive[str] = reactive("")
+    #: What the user is waiting for; see `ui.activity`
+    activity: reactive[str] = reactive("")
     simulated: reactive[bool] = reactive(False)
 
     def render(self) -> Content:
@@ -28,6 +30,11 @@ class Header(Widget):
         right = f"{network} " if network else ""
         note = f"{self.note}  " if self.note else ""
         left = f" bevel-tui  {self.heading}"
+        activity = Content.styled(f"{clean(self.activity)}  " if self.activity else "", "bold $primary")
+        if cell_len(left + note + right + mark) + activity.cell_length >= width and self.activity:
+            note = right = ""
+            activity = activity.truncate(max(1, width - cell_len(left + mark) - 1), ellipsis=True)
+        width -= activity.cell_length
         crumbs = "  " + " › ".join(clean(crumb) for crumb in self.crumbs) if self.crumbs else ""
         room = width - cell_len(left) - cell_len(note + right + mark) - 1
         if cell_len(crumbs) > room:
@@ -38,6 +45,7 @@ class Header(Widget):
             f" {self.heading}",
             (crumbs, "$text-muted"),
             " " * gap,
+            activity,
             (note, "$warning"),
             (right, "bold"),
             (mark, "bold $background on $primary") if mark else "",

@@ -22,10 +22,11 @@ from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.labels import Label
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
+from bevel_tui.ui.activity import activity, show_activity
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.card import Card
 from bevel_tui.ui.widgets.choice import Choice, move_focus
-from bevel_tui.ui.widgets.dialog import show_errors, show_waiting
+from bevel_tui.ui.widgets.dialog import show_errors
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.table import Table
 from bevel_tui.ui.wizard.context_rows import column_widths, context_cells, context_details
@@ -241,7 +242,7 @@ class ClustersScreen(StepScreen):
                 return
             self.workers.cancel_group(self, "survey")
             self._updated_contexts.clear()
-            with show_errors(self.app), show_waiting(self.app, "Starting the simulated clusters..."):
+            with show_errors(self.app), show_activity(self.app, "Preparing the clusters"):
                 await self.setup.choose_source(source)
             if choice.value == source:
                 choice.show(self.setup.source)  # reverts the selection if switching failed
@@ -264,7 +265,7 @@ class ClustersScreen(StepScreen):
 
     # ------------------------------------------------------------ the survey
 
-    @work(exclusive=True, group="survey")
+    @activity("Reading the clusters", group="survey", restarts=True)
     async def survey(self, *names: str) -> None:
         """Query the named clusters (all by default) and show each result as it arrives."""
         try:
@@ -407,7 +408,7 @@ class ClustersScreen(StepScreen):
             return row is not None and (row.state == "login" or (row.state == "dead" and row.has_plugin))
         return super().check_action(action, parameters)
 
-    @work(exclusive=True, group="login")
+    @activity("Logging in", restarts=True)
     async def action_login(self) -> None:
         """Log in to the context under the cursor and then query its cluster, without blocking the screen."""
         current = self.current
@@ -421,7 +422,6 @@ class ClustersScreen(StepScreen):
         self.survey(current)
 
     def action_again(self) -> None:
-        self.notify("Refreshing all clusters.", timeout=2)
         self.survey()
 
     def find_error(self) -> str | None:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from textual.app import SuspendNotSupported
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, show_errors
+from bevel_tui.ui.widgets.dialog import Dialog, DialogButton, make_no_button, make_yes_button, show_errors
 from bevel_tui.ui.wizard.preset_file import PresetFile, write_preset
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ def edit_preset(screen: StepScreen, network: Network) -> None:
 
 
 def _run_editor(screen: StepScreen, path: Path, folder: tempfile.TemporaryDirectory[str] | None = None) -> None:
-    again = DialogButton("e", "Edit again")
+    again = make_yes_button("Edit again", lambda: None, danger=False, alias="e")
 
     def answered(answer: DialogButton | None) -> None:
         if answer == again:
@@ -64,7 +64,7 @@ def _run_editor(screen: StepScreen, path: Path, folder: tempfile.TemporaryDirect
     try:
         edited = PresetFile.read(path)
     except BevelError as error:
-        answers = (again, DialogButton("c", "Continue with my earlier answers"))
+        answers = (again, make_no_button("Continue with my earlier answers"))
         text = "\n".join((error.message, *error.details))
         screen.app.push_screen(Dialog("The preset has errors", text, answers), answered)
         return

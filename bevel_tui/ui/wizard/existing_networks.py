@@ -14,7 +14,8 @@ from textual.app import App
 
 from bevel_tui import api
 from bevel_tui.network import shipped
-from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog, show_dialog, show_errors
+from bevel_tui.ui.activity import start_activity
+from bevel_tui.ui.widgets.dialog import CLOSE, DialogButton, show_choice_dialog, show_dialog, show_errors
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import create_step_screen
@@ -29,7 +30,7 @@ def _open_review(app: App[int], setup: Setup, title: str = "", notes: str = "") 
     app.push_screen(create_step_screen("clusters", setup))
     app.push_screen(create_step_screen("review", setup))
     if notes:
-        show_choice_dialog(app, title, notes, DialogButton("c", "Continue"))
+        show_choice_dialog(app, title, notes, CLOSE)
 
 
 def ask_for_preset(app: App[int], setup: Setup) -> None:
@@ -84,15 +85,13 @@ async def adopt_network(app: App[int], setup: Setup) -> None:
             _open_review(app, setup, "Not in the clusters", unknown)
 
     def choose(network: RunningNetwork) -> None:
-        app.run_worker(describe(network), name="adopt", group="adopt", exclusive=True)
+        start_activity(app, "Generating the preset", partial(describe, network), restarts=True)
 
     with show_errors(app):
         try:
             networks = await api.running_networks(kubeconfig=setup.kubeconfig)
         except NoNetworkError as error:
-            show_choice_dialog(
-                app, "Nothing to adopt", f"{error.message}\n\n{_ADOPTION_HELP}", DialogButton("b", "Back")
-            )
+            show_choice_dialog(app, "Nothing to adopt", f"{error.message}\n\n{_ADOPTION_HELP}", CLOSE)
             return
         if len(networks) == 1:
             await describe(networks[0])

@@ -22,6 +22,7 @@ from bevel_tui.network.wizard.answers import SWITCH
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.shell import quoted
+from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.ui.network_keys import MENU
@@ -34,11 +35,11 @@ from bevel_tui.ui.widgets.dialog import (
     DialogQuestion,
     QuestionDialog,
     ask_consent,
+    make_yes_button,
     require,
     show_choice_dialog,
     show_dialog,
     show_errors,
-    show_waiting,
 )
 from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
@@ -171,20 +172,23 @@ class NetworkActions:
         text = "The keys stay the same. You can review the list before anything is renewed."
         question = DialogQuestion("Renew certificates expiring within (days)", "90")
         dialog = QuestionDialog(title, text, [question], verb="List", find_input_error=find_input_error)
-        show_dialog(self._app, dialog, lambda answers: self._start(self._list_renewals(int(answers[0])), "renewals"))
+        show_dialog(
+            self._app,
+            dialog,
+            lambda answers: self._start(partial(self._list_renewals, int(answers[0])), "Reading the certificates"),
+        )
 
-    def _start(self, work: Awaitable[None], group: str) -> None:
-        """Run `work` in the background, cancelling earlier work in the same group and showing any error in a dialog."""
+    def _start(self, work: Callable[[], Awaitable[None]], label: str = "Previewing the changes") -> None:
+        """Prepare a confirmation in the background, replacing any earlier one and showing any error in a dialog."""
 
         async def run() -> None:
             with show_errors(self._app):
-                await work
+                await work()
 
-        self._app.run_worker(run(), name=group, group=group, exclusive=True)
+        start_activity(self._app, label, run, group="preview", restarts=True)
 
     async def _list_renewals(self, days: int) -> None:
-        with show_waiting(self._app, "Reading the certificates..."):
-            renewals = await api.due_renewals(self._network, days * _DAY, kubeconfig=self._setup.kubeconfig)
+        renewals = await api.due_renewals(self._network, days * _DAY, kubeconfig=self._setup.kubeconfig)
         others = "\n".join(strip_styles(describe_renewal(renewal)) for renewal in renewals if renewal.state != "due")
         due = [renewal for renewal in renewals if renewal.state == "due"]
         if due:
@@ -208,7 +212,7 @@ class NetworkActions:
         start = partial(self._open_task, "Renewal", command, lambda task: self._renew(task, days, due))
         title = f"Renew {plural(len(due), 'identity', 'identities')}?"
         text = "\n\n".join(filter(None, parts))
-        show_choice_dialog(self._app, title, text, NOT_NOW, DialogButton("r", "Renew", start, danger=True))
+        show_choice_dialog(self._app, title, text, NOT_NOW, make_yes_button("Renew", start, alias="r"))
 
     def _open_task(self, title: str, command: str, work: Callable[[TaskScreen], Awaitable[str]]) -> None:
         self._app.push_screen(TaskScreen(title, self._name, command, work, simulated=self._simulated))
@@ -289,11 +293,11 @@ class NetworkActions:
             return
         text = "bevel-tui will generate new passwords and stop exposing admin APIs."
         text += f"\n\nEquivalent command: {self._build_command('close')}"
-        self._start(self._deploy_stored("Close", self._setup.make_options(close=True), text), "preview")
+        self._start(partial(self._deploy_stored, "Close", self._setup.make_options(close=True), text))
 
     def resume(self) -> None:
         """Deploy the preset stored in the clusters, asking for confirmation first if this affects what is running."""
-        self._start(self._deploy_stored("Resume", self._setup.make_options()), "preview")
+        self._start(partial(self._deploy_stored, "Resume", self._setup.make_options()))
 
     def _show_records(self) -> None:
         """Resume a deployment that is waiting for DNS records.
@@ -301,15 +305,14 @@ class NetworkActions:
         Effects that are only notes need no confirmation, because the user has already confirmed what this deployment
         adds.
         """
-        self._start(self._deploy_stored("Resume", self._setup.make_options(), confirms_notes=False), "preview")
+        self._start(partial(self._deploy_stored, "Resume", self._setup.make_options(), confirms_notes=False))
 
     async def _deploy_stored(
         self, verb: str, options: RunOptions, text: str = "", *, confirms_notes: bool = True
     ) -> None:
         """Deploy the stored preset, asking for confirmation if `text` is given or the deployment has any effects."""
-        with show_waiting(self._app, f"Comparing {self._name} with its preset..."):
-            deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
-            preview = None if deployed is None else await api.preview(deployed, replace(options, journal=False))
+        deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
+        preview = None if deployed is None else await api.preview(deployed, replace(options, journal=False))
         if deployed is None or preview is None:
             self._app.notify(
                 "Only the original preset is stored in the clusters. Add any later changes to it.", severity="warning"
@@ -322,7 +325,7 @@ class NetworkActions:
         start = partial(self._open_run, run)
         if text or any(confirms_notes or effect.kind != "note" for effect in preview.effects):
             effects = "\n".join(list_preview_lines(self._name, preview))
-            yes = DialogButton(verb[0].lower(), verb, start, danger=True)
+            yes = make_yes_button(verb, start, alias=verb[0].lower())
             show_choice_dialog(self._app, f"{verb} {self._name}?", f"{effects}\n\n{text}".strip(), NOT_NOW, yes)
         else:
             start()
@@ -341,12 +344,11 @@ class NetworkActions:
         if all(organization.managed for organization in self._network.organizations):
             self._confirm_by_name(options)
         else:
-            self._start(self._preview_removal(options), "preview")
+            self._start(partial(self._preview_removal, options))
 
     async def _preview_removal(self, options: RunOptions) -> None:
         """Ask for confirmation, showing how the removal affects the organizations that other operators run."""
-        with show_waiting(self._app, "Checking the impact on other organizations..."):
-            preview = await preview_removal(self._network, options)
+        preview = await preview_removal(self._network, options)
         losses = [clean(format_effect(effect)) for effect in preview.effects]
         self._confirm_by_name(
             replace(options, shown=preview.shown, allow_destructive=list_needed_names(preview)), losses
@@ -471,7 +473,8 @@ def _confirm_restore(
 
         def offer_deployment(_: None) -> None:
             if task.state == "ok" and network is not None:
-                app.run_worker(_review_restored(app, setup, network, backup.cluster, context), group="restored")
+                review = partial(_review_restored, app, setup, network, backup.cluster, context)
+                start_activity(app, "Reading the network", review)
 
         command = _join_command(kubeconfig_file, "restore", str(file), "--key", key_file, "--context", context)
         simulated = setup.simulated is not None

@@ -12,7 +12,6 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, ClassVar, Literal, cast
 
-from textual import work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical, VerticalScroll
@@ -27,9 +26,17 @@ from bevel_tui.network.wizard.answers import ValidationResult, place
 from bevel_tui.plan.forecast import Forecast
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
+from bevel_tui.ui.activity import activity
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import join_lines
-from bevel_tui.ui.widgets.dialog import DialogButton, ask_consent, show_choice_dialog, show_dialog
+from bevel_tui.ui.widgets.dialog import (
+    DialogButton,
+    ask_consent,
+    make_no_button,
+    make_yes_button,
+    show_choice_dialog,
+    show_dialog,
+)
 from bevel_tui.ui.widgets.form import draw_field_problem
 from bevel_tui.ui.widgets.options import DescribedOptions, FactList
 from bevel_tui.ui.widgets.tabs import TabbedScroll, TabChosen
@@ -57,7 +64,7 @@ if TYPE_CHECKING:
 _MIN_WIDTH_FOR_COMMENTS = 120
 #: The width of the text in a dialog
 _DIALOG_WIDTH = 68
-_BACK = DialogButton("b", "Back to review")
+_BACK = make_no_button("Back to review")
 View = Literal["document", "plan", "needs", "command", "changes"]
 _VIEWS: tuple[tuple[View, str], ...] = (
     ("document", "Preset"),
@@ -114,7 +121,6 @@ class ReviewScreen(StepScreen):
         self._forecast: Forecast | None = None
         #: The network that the forecast is for, and whether its clusters could be read
         self._forecast_key: tuple[Network, bool] | None = None
-        self._is_reading = False
         #: The network being compared with its clusters, and the result, which is None until the clusters respond
         self._compared: Network | None = None
         self._comparison: Preview | BevelError | None = None
@@ -141,11 +147,12 @@ class ReviewScreen(StepScreen):
         self.set_interval(0.5, self._poll_for_changes)
         unsurveyed = [context for context in self.draft.contexts if context not in self.setup.rows]
         if unsurveyed and self.setup.is_running:  # opened for a deployed network, skipping the Clusters step
-            self.run_worker(self._survey(unsurveyed), name="survey", group="survey")
+            self._survey(unsurveyed)
 
     def on_unmount(self) -> None:
         self.setup.remove_deployed_drafts(cast("RunHost", self.app).sessions)
 
+    @activity("Reading the clusters")
     async def _survey(self, contexts: list[str]) -> None:
         with suppress(BevelError):  # the comparison reports this error
             async with aclosing(api.look(self.setup.kubeconfig, contexts)) as rows:
@@ -178,7 +185,6 @@ class ReviewScreen(StepScreen):
         self._validation = self.draft.evaluate()
         self._problems = sorted(self._validation.problems, key=lambda problem: problem.severity != "error")
         answers = self.query_one("#answers", OptionList)
-        answers.border_subtitle = "Checking the clusters..." if self._is_reading else None
         selected_index = answers.highlighted
         answers.clear_options()
         answers.add_options(self._list_answer_options())
@@ -201,15 +207,13 @@ class ReviewScreen(StepScreen):
         self.workers.cancel_group(self, "forecast")
         self._forecast_key = key
         self._forecast = None if network is None else self.setup.estimate(network)
-        self._is_reading = can_read
         if network is not None and can_read:
             self._read_forecast(network)
 
-    @work(group="forecast", description="forecast")
+    @activity("Checking the clusters", group="forecast", restarts=True)
     async def _read_forecast(self, network: Network) -> None:
         await asyncio.to_thread(api.prepare)
         self._forecast = await self.setup.read_forecast(network)
-        self._is_reading = False
         if self.is_current and self.query("#answers"):
             self.show_answers()
 
@@ -247,7 +251,7 @@ class ReviewScreen(StepScreen):
         elif self._view == "changes":
             self._view = "needs"
 
-    @work(exclusive=True, group="compare", description="compare")
+    @activity("Previewing the changes", restarts=True)
     async def _compare(self, network: Network) -> None:
         target = self.setup.adapt_network(network)
         result: Preview | BevelError
@@ -438,7 +442,7 @@ class ReviewScreen(StepScreen):
     def _confirm_deployment(self) -> None:
         simulated = self.setup.is_simulated
         parts = self._describe_deployment()
-        answers = [DialogButton("d", "Deploy", self._start_deployment, danger=not simulated)]
+        answers = [make_yes_button("Deploy", self._start_deployment, danger=not simulated, alias="d")]
         if self.setup.dirty:
             parts.append("Your answers are not saved yet. With a preset, you can repeat the deployment on any machine.")
             save = DialogButton("s", "Save the preset, then deploy", partial(self.action_save, self._start_deployment))
@@ -482,9 +486,8 @@ class ReviewScreen(StepScreen):
             answers.insert(0, DialogButton("r", "Rehearse on simulated clusters", self._start_rehearsal))
         show_choice_dialog(self.app, "Contexts not found", text, *answers)
 
-    @work(exclusive=True)
+    @activity("Starting the simulated clusters")
     async def _start_rehearsal(self) -> None:
-        self.notify("Starting simulated clusters. This takes a few seconds.")
         try:
             await self.setup.simulate(self.draft.contexts)
         except BevelError as error:

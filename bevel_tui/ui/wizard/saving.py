@@ -12,7 +12,14 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog, show_dialog, show_errors
+from bevel_tui.ui.widgets.dialog import (
+    DialogButton,
+    make_no_button,
+    make_yes_button,
+    show_choice_dialog,
+    show_dialog,
+    show_errors,
+)
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 
 if TYPE_CHECKING:
@@ -73,8 +80,8 @@ class PresetSaver:
         except BevelError as error:
             overwrite = partial(self._write, path, afresh=True)
             text = "\n".join((error.message, *error.details))
-            replace = DialogButton("r", "Replace the file and its comments with my answers", overwrite, danger=True)
-            show_choice_dialog(self.app, "Not saved", text, DialogButton("b", "Back"), replace)
+            replace = make_yes_button("Replace the file and its comments with my answers", overwrite, alias="r")
+            show_choice_dialog(self.app, "Not saved", text, make_no_button("Back"), replace)
             return
         self.on_change()
         if self.after is not None:  # a notification would cover the next screen

@@ -8,13 +8,13 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import ClassVar
 
-from textual import work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
 from bevel_tui import api
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.records.fields import SecretRef
+from bevel_tui.ui.activity import activity
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.wizard.step import StepScreen
 
@@ -36,7 +36,7 @@ class ServicesScreen(StepScreen):
     def on_mount(self) -> None:
         self.query_one(Form).focus_first(self._focus)
 
-    @work(exclusive=True, group="try")
+    @activity("Testing secrets and charts", restarts=True)
     async def action_try(self) -> None:
         """Check that each referenced secret and chart exists."""
         form = self.query_one(Form)

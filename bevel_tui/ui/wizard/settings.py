@@ -24,6 +24,7 @@ from bevel_tui.network.wizard.questions import FieldGroup
 from bevel_tui.network.wizard.settings import Setting, describe_default, find_lock, list_settings
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
+from bevel_tui.ui.activity import activity
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import theme_style
@@ -256,7 +257,7 @@ class SettingsScreen(BaseScreen):
             await asyncio.sleep(0)  # each check validates the whole preset, so let keys through
         self._draw()
 
-    @work(exclusive=True, group="effects")
+    @activity("Previewing the changes", restarts=True)
     async def _compare_edits(self) -> None:
         for key in self._list_edits():
             setting = self._settings[key]

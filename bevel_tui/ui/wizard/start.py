@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
@@ -25,6 +25,7 @@ from textual.widgets.option_list import Option
 
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.text.shell import quoted
+from bevel_tui.ui.activity import activity, show_activity
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.network_keys import MANAGE, VERBS
 from bevel_tui.ui.palette import PaletteCommand
@@ -82,7 +83,7 @@ _ENTRIES = {
 #: The key and label of each import option
 _IMPORTS = {
     "open": ("p", "Your own preset or an example"),
-    "import": ("y", "A Bevel network.yaml"),
+    "import": ("f", "A Bevel network.yaml file"),
     "restore": ("b", "A backup"),
     "adopt": ("r", "A running network from Helm, Flux or Ansible"),
 }
@@ -301,8 +302,8 @@ class StartScreen(BaseScreen):
         from bevel_tui import api
         from bevel_tui.views.dashboard.network_list import summarize_networks
 
-        if not self._networks:
-            self._set_status("Looking for your networks...")
+        waiting = ExitStack()
+        waiting.enter_context(show_activity(self.app, "Looking for your networks"))
         try:
             await asyncio.to_thread(api.prepare)
             async with watch(kubeconfig) as watching:
@@ -311,8 +312,11 @@ class StartScreen(BaseScreen):
                     summaries = await asyncio.to_thread(summarize_networks, snapshot, diagnosis)
                     self._show_networks(summaries, is_sandbox=is_sandbox)
                     self._set_status(_WELCOME)
+                    waiting.close()
         except BevelError as error:
             self._set_status(f"Cannot list your networks: {clean(error.message)}")
+        finally:
+            waiting.close()
 
     def _set_status(self, text: str) -> None:
         self.query_one("#welcome", Static).update(self._draw_status(text))
@@ -321,16 +325,14 @@ class StartScreen(BaseScreen):
         return Content.assemble(text, (f"\n{self._note}" if self._note else "", "$foreground"))
 
     @contextmanager
-    def _show_loading(self, text: str) -> Iterator[None]:
-        """Show `text` and a loading indicator instead of the list while the `with` block runs."""
+    def _disable_list(self) -> Iterator[None]:
+        """Keep the user from choosing another entry while the `with` block runs."""
         ways = self.query_one(OptionList)
-        self._set_status(text)
-        ways.loading = True
+        ways.disabled = True
         try:
             yield
         finally:
-            self._set_status(_WELCOME)
-            ways.loading = False
+            ways.disabled = False
             ways.focus()
 
     def _show_networks(self, summaries: list[NetworkSummary], *, is_sandbox: bool = False) -> None:
@@ -507,7 +509,7 @@ class StartScreen(BaseScreen):
         latest = f"draft-{self.setup.draft_id}"
         self._refill_list(latest if latest in self._drafts and latest not in known else "")
 
-    @work(exclusive=True)
+    @activity("Opening the draft", group="open")
     async def _continue_draft(self, key: str) -> None:
         from bevel_tui.network.wizard.questions import SECTIONS
         from bevel_tui.records.preset_problem import format_path
@@ -515,7 +517,7 @@ class StartScreen(BaseScreen):
 
         stored = self._drafts[key]
         with show_errors(self.app):
-            with self._show_loading("Opening the draft..."):
+            with self._disable_list():
                 running = self._find_running(stored)
                 missing = await self.setup.continue_draft(key.removeprefix("draft-"), stored, running)
             if missing:
@@ -539,7 +541,7 @@ class StartScreen(BaseScreen):
         return None
 
     def action_delete_draft(self) -> None:
-        from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
+        from bevel_tui.ui.widgets.dialog import make_no_button, make_yes_button, show_choice_dialog
 
         key = self._selected_id
 
@@ -548,7 +550,7 @@ class StartScreen(BaseScreen):
             self._show_drafts()
 
         text = f"The answers for {clean(self._drafts[key].name)} will be deleted. No clusters are affected."
-        answers = (DialogButton("k", "Keep"), DialogButton("d", "Delete", delete, danger=True))
+        answers = (make_no_button("Keep"), make_yes_button("Delete", delete, alias="d"))
         show_choice_dialog(self.app, "Delete the draft?", text, *answers)
 
     # ------------------------------------------------------------ adding a network
@@ -570,13 +572,13 @@ class StartScreen(BaseScreen):
         """Start simulated clusters for a network and open the review step."""
         self._start_wizard("simulated", network)
 
-    @work(exclusive=True, description="wizard")
+    @activity("Preparing the clusters", group="open")
     async def _start_wizard(self, source: Source, network: Network | None = None) -> None:
         from bevel_tui.ui.widgets.dialog import show_errors
 
         with show_errors(self.app):
             self.setup.begin(network)
-            with self._show_loading("Preparing the clusters..."):
+            with self._disable_list():
                 await self.setup.choose_source(source, self.setup.draft.contexts)
             self._open_steps("clusters", *(["review"] if network is not None else []))
 
@@ -604,11 +606,11 @@ class StartScreen(BaseScreen):
         else:
             self._adopt_network()
 
-    @work(exclusive=True)
+    @activity("Looking for networks to adopt", group="open")
     async def _adopt_network(self) -> None:
         from bevel_tui.ui.wizard.existing_networks import adopt_network
 
-        with self._show_loading("Reading your clusters. This takes a few seconds."):
+        with self._disable_list():
             await adopt_network(self.app, self.setup)
 
 

@@ -10,6 +10,7 @@ from textual.binding import Binding, BindingType
 from bevel_tui import api
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.problem import Problem
+from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.text_screen import TextScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
@@ -57,7 +58,7 @@ class TaskScreen(TextScreen):
         self._problem: Problem | None = None
 
     def on_mount(self) -> None:
-        self.run_worker(self._run_task(), name="task")
+        start_activity(self, f"{self.heading} in progress", self._run_task)
 
     async def _run_task(self) -> None:
         try:

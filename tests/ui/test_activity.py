@@ -1,0 +1,99 @@
+"""Everything that the user waits for is shown in the header."""
+
+import ast
+import asyncio
+from pathlib import Path
+
+import pytest
+
+import bevel_tui.ui
+from bevel_tui.ui.activity import start_activity
+from bevel_tui.ui.app import BevelApp
+from bevel_tui.ui.base import BaseScreen
+from tests.ui.snapshot import picture, running, settle, wait_for_text
+
+#: The functions that start a worker without `ui.activity`, once for each worker
+OWN_WORKERS = {
+    "the mechanism itself": "activity.start_activity",
+    "uses show_activity for the part that the user waits for": "clusters._switch_source ledger_screen.on_mount "
+    "start._watch_networks overview_screen.on_mount",
+    "streams into a panel that says when it is still empty": "object_and_logs_screen._restart_logs",
+    "nobody waits for it": "dialog.on_mount ledger_screen.on_mount settings._find_locks start._warm_up",
+    "a run has its own screen": "session.start",
+}
+#: Event handlers and actions that only await widgets. Awaiting anything slower there would freeze the screen.
+AWAITING_HANDLERS = {
+    "app": "action_interrupt action_quit on_unmount",
+    "clusters": "action_use on_data_table_row_selected on_form_completed",
+    "demo": "action_quit",
+    "form": "on_more_toggled",
+    "key_order": "action_act_like on_event",
+    "organizations": "action_add action_move action_remove action_tab on_form_completed on_mount on_tab_chosen",
+    "platform": "on_choice_changed",
+    "settings": "action_edit on_click",
+    "start": "on_unmount",
+    "step": "action_more on_click",
+}
+
+
+def test_no_worker_or_awaited_action_bypasses_the_indicator():
+    workers = []
+    handlers = []
+    for path in Path(bevel_tui.ui.__file__).parent.rglob("*.py"):
+        for function in ast.walk(ast.parse(path.read_text())):
+            if not isinstance(function, ast.FunctionDef | ast.AsyncFunctionDef):
+                continue
+            name = f"{path.stem}.{function.name}"
+            decorators = {ast.unparse(each).partition("(")[0] for each in function.decorator_list}
+            attributes = [node.attr for node in ast.walk(function) if isinstance(node, ast.Attribute)]
+            workers += [name for each in attributes if each in ("run_worker", "create_task", "ensure_future")]
+            is_handler = function.name.startswith(("action_", "on_")) or "on" in decorators
+            if "work" in decorators:
+                workers.append(name)
+            elif is_handler and isinstance(function, ast.AsyncFunctionDef) and "activity" not in decorators:
+                handlers.append(name)
+    assert sorted(workers) == sorted(" ".join(OWN_WORKERS.values()).split())
+    assert set(handlers) == {f"{file}.{name}" for file, names in AWAITING_HANDLERS.items() for name in names.split()}
+
+
+@pytest.mark.parametrize("ending", ["success", "failure", "cancellation"])
+async def test_the_indicator_and_its_timer_end_with_the_work(ending):
+    app = BevelApp(BaseScreen())
+    result = asyncio.get_running_loop().create_future()
+
+    async def work():
+        await result
+
+    async with running(app, (80, 24)) as pilot:
+        await app.push_screen(BaseScreen())
+        start_activity(app.screen, "Counting", work)
+        (worker,) = app.workers
+        worker.exit_on_error = False
+        await wait_for_text(pilot, "◐ Counting…")
+        if ending == "success":
+            result.set_result(None)
+        elif ending == "failure":
+            result.set_exception(OSError())
+        else:
+            await app.pop_screen()
+        await settle(pilot)
+        assert "Counting" not in picture(app)
+        assert app.activities._timer is None
+
+
+@pytest.mark.parametrize(("restarts", "starts"), [(False, 1), (True, 2)])
+async def test_a_second_request_never_runs_beside_the_first(restarts, starts):
+    app = BevelApp(BaseScreen())
+    started = []
+
+    async def work():
+        started.append(True)
+        await asyncio.Event().wait()
+
+    async with running(app, (80, 24)) as pilot:
+        for _ in range(2):
+            start_activity(app, "Counting", work, restarts=restarts)
+            await settle(pilot)
+        assert (len(started), app.activities.labels) == (starts, ["Counting"])
+        start_activity(app, "Sorting", work)
+        await wait_for_text(pilot, "(+1)")
