@@ -2,19 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.gateways import external_dns
 from bevel_tui.network.model import Network
+from bevel_tui.reachability.probe_pod.job import ROLE
+from bevel_tui.records.client_report import ClientReport
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.external_dns_annotations import CREDENTIAL_KEYS
-from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.gateway_owner import create_gateways
 from bevel_tui.sandbox.process import start
+
+_CLIENT = "sample-client"
 
 
 @asynccontextmanager
@@ -51,6 +55,31 @@ async def create_dns_credentials(network: Network, kubeconfig: str) -> None:
         async with await KubeClient.connect(cluster.context, kubeconfig) as client:
             await client.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": external_dns.NAMESPACE}})
             await client.apply({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data})
+
+
+async def start_client(network: Network, kubeconfig: str) -> None:
+    """Start a pod in the network's first cluster that keeps writing to the ledger.
+
+    `kubeconfig` must belong to a sandbox. If the ledger has no sample client, the pod exits without writing.
+    """
+    metadata = {"name": _CLIENT, "namespace": "default", "labels": {ROLE: f"{network.platform.type}-client"}}
+    spec = {"restartPolicy": "Never", "containers": [{"name": _CLIENT, "image": _CLIENT}]}
+    async with await KubeClient.connect(network.clusters[0].context, kubeconfig) as client:
+        await client.apply({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
+        async for _, pod in client.watch("v1", "Pod", "default", fields=f"metadata.name={_CLIENT}"):
+            if any(not status.waiting for status in Pod(pod).all_statuses):
+                return
+
+
+async def follow_client(network: Network, kubeconfig: str) -> AsyncGenerator[ClientReport]:
+    """Yield a report for the latest write of the client from `start_client`, and for each later one.
+
+    Raise ApiError if the sandbox stops.
+    """
+    async with await KubeClient.connect(network.clusters[0].context, kubeconfig) as client:
+        async for line in client.follow_logs("default", _CLIENT, _CLIENT, tail=1):
+            if line.startswith("{"):
+                yield ClientReport.model_validate_json(line)
 
 
 async def set_partition(kubeconfig: str, *, is_cut: bool) -> None:

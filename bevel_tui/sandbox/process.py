@@ -68,11 +68,12 @@ async def serve(
     faults: Sequence[str] = (),
     imitations: Sequence[str] = (),
     certificate_age: float = 0.0,
+    logs_blocks: bool = False,
 ) -> AsyncIterator[RunningSandbox]:
     """Run simulated clusters and the rest of the sandbox for the duration of the context.
 
     `faults` (`NAME[:TARGET]`) and `imitations` (`NAME[:CONTEXT]`) are active from the start. `certificate_age`
-    backdates a ledger's new certificates by that many days.
+    backdates a ledger's new certificates by that many days. With `logs_blocks`, nodes log the blocks they receive.
 
     Raise BevelError(USAGE) for an unknown fault or imitation, and BevelError(SANDBOX) if the sandbox cannot start.
     """
@@ -82,6 +83,8 @@ async def serve(
     from bevel_tui.sandbox.faults.inject import activate_fault
     from bevel_tui.sandbox.faults.outage import serve_outage_requests
     from bevel_tui.sandbox.imitations.catalogue import apply_imitations
+    from bevel_tui.sandbox.ledgers.common.block_logger import log_blocks
+    from bevel_tui.sandbox.simulated_platforms import load_block_logs
     from bevel_tui.sandbox.workloads.commands import run_command
     from bevel_tui.tasks import stop_tasks
 
@@ -113,6 +116,10 @@ async def serve(
                 server.connect_pod = partial(runtime.gateways.connect_pod, name)
                 outages = asyncio.create_task(serve_outage_requests(runtime.world, servers, name))
                 stack.push_async_callback(stop_tasks, outages)
+            if logs_blocks:
+                logs = {name: server.logs for name, server in servers.items()}
+                logger = asyncio.create_task(log_blocks(runtime.world, logs, load_block_logs()))
+                stack.push_async_callback(stop_tasks, logger)
             entries = await apply_imitations(runtime.world, servers, imitations)
             for site in runtime.world.sites.values():  # the first client must not read an outdated description
                 await runtime.descriptions.write(site)
@@ -159,6 +166,7 @@ async def run_foreground(
         faults=faults,
         imitations=imitations,
         certificate_age=certificate_age,
+        logs_blocks=True,
     )
     async with served as running:
         ready(running.kubeconfig)

@@ -11,6 +11,7 @@ from types import ModuleType
 from bevel_tui.plan.chart_manifests import behaviours
 from bevel_tui.platforms.folders import FOLDERS
 from bevel_tui.sandbox import ledgers
+from bevel_tui.sandbox.ledgers.common.block_logger import BlockLogSource
 from bevel_tui.sandbox.workloads.behaviour_lookup import Catalogue
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.fault import Fault
@@ -30,7 +31,14 @@ def load_programs() -> Mapping[str, Callable[[PodContext], Awaitable[None]]]:
     programs = {**jobs.CONTAINERS, **CONTAINERS}
     for module in _load_modules("programs"):
         programs.update(module.CONTAINERS)
+    for module in _load_modules("client"):
+        programs.update({f"role {platform}-client": program for platform, program in module.CLIENTS.items()})
     return programs
+
+
+def load_block_logs() -> list[BlockLogSource]:
+    """Load the ledgers whose nodes log their blocks."""
+    return [module.SOURCE for module in _load_modules("block_logs")]
 
 
 def load_services() -> tuple[PlatformServices, ...]:

@@ -260,7 +260,9 @@ class ContainerRun:
             self._lines += effect.lines
         code = await self._do_work(part) if effect is None else effect.exit_code
         if code is None and part is not None and part.behaviour.consensus is not None:
-            self._log(part.behaviour.consensus.line)
+            logs_blocks = part.behaviour.program in self.world.block_logging_programs
+            if not logs_blocks or self.world.is_replaying_log(self.site, self.pod.pod):
+                self._log(part.behaviour.consensus.line)
         if code is None and part is not None and part.behaviour.endorser_line:
             self._log(part.behaviour.endorser_line)
         await self._flush(end=code is not None)

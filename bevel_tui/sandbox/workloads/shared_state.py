@@ -200,6 +200,8 @@ class World:
     startup_tls_secrets: dict[str, dict[str, dict[str, str]]] = field(default_factory=dict)
     #: The simulated containers, by cluster, namespace and pod.
     running: dict[tuple[str, str, str], Sequence[RunningContainer]] = field(default_factory=dict)
+    #: The `programs` whose nodes show their part in consensus by logging actual blocks. Set by the block logger.
+    block_logging_programs: set[str] = field(default_factory=set)
     #: How many days old ledger certificates already are when a deployment creates them.
     certificate_age: float = 0.0
     #: Finds the component behind a load balancer's address and port, and optionally a TLS server name. Set by the
@@ -236,6 +238,10 @@ class World:
     def find_container(self, cluster: str, namespace: str, pod: str, name: str) -> RunningContainer | None:
         """Return a container that the simulated kubelet is running, or None if there is no such container."""
         return next((run for run in self.running.get((cluster, namespace, pod), ()) if run.name == name), None)
+
+    def is_replaying_log(self, site: Site, pod: Object) -> bool:
+        """Return whether a fault supplies a server's log, which lines about new blocks would contradict."""
+        return self.active_faults.at("serve", site.name, pod) is not None
 
     def pullable(self, image: str) -> bool:
         """Return whether an image can be pulled."""

@@ -175,6 +175,9 @@ class Ledger:
         self.partners = PartnerChain()
         #: Transactions by chain and hash, in order of arrival.
         self._sent: dict[str, dict[str, SentTransaction]] = {}
+        #: Indexes of `_sent`: the pending transactions by chain, and the hashes of the others by chain and block.
+        self._pending: dict[str, list[SentTransaction]] = {}
+        self._mined: dict[tuple[str, int], list[str]] = {}
         self._connections = _Connections()
         self._ready_pods: set[str] = set()
         #: The genesis of each ready node, by pod UID. A pod's mounts are already gone when its deletion is reported.
@@ -377,6 +380,10 @@ class Ledger:
         """Return the chain ID from the node's genesis."""
         return JsonView(_parse_genesis(node.genesis)[0]).number("config", "chainId", default=1337)
 
+    def read_gas_limit(self, node: SimulatedNode) -> int:
+        """Return the block gas limit from the node's genesis."""
+        return parse_integer(str(_parse_genesis(node.genesis)[0].get("gasLimit", "0x0")), 0)
+
     def validators(self, node: SimulatedNode) -> list[str]:
         """Return the ``0x``-prefixed addresses of the chain's validators."""
         return [f"0x{address}" for address in sorted(self.current(node.genesis))]
@@ -388,12 +395,21 @@ class Ledger:
         return branch, max(number - self.count_missing_blocks(node), 0)
 
     def _mine_pending_transactions(self, node: SimulatedNode) -> None:
-        """Create a block for each pending transaction on the node's chain that has reached the validators."""
-        for sent in self._sent.get(node.chain, {}).values():
-            if sent.place is None and sent.volume in self.update(node.genesis).front:
-                blocks = self._blocks[node.chain]
-                blocks.copy(sent.volume)[0].made += 1
-                sent.place = self.update(node.genesis).copy(sent.volume)
+        """Produce the next block at once if pending transactions on the node's chain have reached the validators."""
+        pending = self._pending.get(node.chain)
+        if not pending:
+            return
+        blocks = self.update(node.genesis)
+        included = [sent for sent in pending if sent.volume in blocks.front]
+        if not included:
+            return
+        branch, newest = blocks.copy(included[0].volume)
+        branch.made = newest + 1
+        branch.changed = self.world.clock.now()
+        for sent in included:
+            sent.place = (branch, newest + 1)
+            self._mined.setdefault((node.chain, newest + 1), []).append(str(sent.content["hash"]))
+        self._pending[node.chain] = [sent for sent in pending if sent.place is None]
 
     def block_number(self, node: SimulatedNode) -> int:
         """Return the number of a node's latest block.
@@ -415,8 +431,15 @@ class Ledger:
             known_accounts.admit(content, self.chain_id(node))
             if _has_balance_check(node) and not known_accounts.compute_balance(str(content["from"])):
                 return str(content["hash"])  # The transaction stays in the pool forever.
-        sent = SentTransaction(content, self._identify_volume(node.chain, node))
-        return str(self._sent.setdefault(node.chain, {}).setdefault(content["hash"], sent).content["hash"])
+        if is_new:
+            sent = SentTransaction(content, self._identify_volume(node.chain, node))
+            self._sent.setdefault(node.chain, {})[content["hash"]] = sent
+            self._pending.setdefault(node.chain, []).append(sent)
+        return str(content["hash"])
+
+    def count_transactions(self, node: SimulatedNode) -> int:
+        """Return the number of transactions in all of a node's blocks."""
+        return len(self.read_accounts(node, is_pending=False).transactions)
 
     def read_accounts(self, node: SimulatedNode, *, is_pending: bool) -> accounts.Accounts:
         """Return the account state at a node's latest block, including pending transactions if `is_pending` is set."""
@@ -441,16 +464,13 @@ class Ledger:
         number = sent.place[1]
         if branch.of(number) is not sent.place[0].of(number):
             return None
-        place = {"blockNumber": hex(number), "blockHash": self.block_hash(node, number), "transactionIndex": "0x0"}
+        index = hex(self._mined[node.chain, number].index(name))
+        place = {"blockNumber": hex(number), "blockHash": self.block_hash(node, number), "transactionIndex": index}
         return {**sent.content, **place}
 
     def transactions_in(self, node: SimulatedNode, number: int) -> list[dict[str, object]]:
         """Return the transactions in a node's block `number`."""
-        names = [
-            name
-            for name, sent in self._sent.get(node.chain, {}).items()
-            if sent.place is not None and sent.place[1] == number
-        ]
+        names = self._mined.get((node.chain, number), ())
         contents = (self.transaction(node, name) for name in names)
         return [content for content in contents if content is not None]
 
@@ -772,7 +792,7 @@ def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: b
         number=number,
         parent=ledger.block_hash(node, number - 1) if number else "0x" + "0" * 64,
         timestamp=ledger.timestamp(node, number),
-        gas_limit=hex(parse_integer(str(genesis.get("gasLimit", "0x0")), 0)),
+        gas_limit=hex(ledger.read_gas_limit(node)),
         extra_data=_build_extra_data(genesis, ledger.validators(node))
         if number
         else str(genesis.get("extraData", "0x")),

@@ -13,7 +13,7 @@ _MARKER = "0x000000000000000000000000000000000000007e"
 #: The `v` values of GoQuorum's private transactions, whose signatures do not include the chain ID.
 _PRIVATE_V = (37, 38)
 #: The gas cost of a plain transfer.
-_TRANSFER_GAS = 21000
+TRANSFER_GAS = 21000
 _EMPTY_BLOOM = "0x" + "0" * 512
 #: The hashes of an empty uncle list and an empty trie.
 _NO_UNCLES = "0x1dcc4de8dec75d7aab85b567b6ccd41ad312451b948a7413f0a142fd40d49347"
@@ -36,7 +36,7 @@ def parse_raw_transaction(raw: str, sender: NodeKey) -> dict[str, Any]:
     data = bytes.fromhex(raw.removeprefix("0x"))
     common = {"hash": hash_bytes(data), "type": "0x0"}
     if len(data) == 64:
-        quantities = {"nonce": "0x0", "gasPrice": "0x0", "gas": hex(_TRANSFER_GAS * 2), "value": "0x0", "v": "0x1b"}
+        quantities = {"nonce": "0x0", "gasPrice": "0x0", "gas": hex(TRANSFER_GAS * 2), "value": "0x0", "v": "0x1b"}
         addresses = {"from": f"0x{sender.address}", "to": _MARKER}
         return {**common, **quantities, **addresses, "input": raw, "r": "0x1", "s": "0x1"}
     kind = data[0] if data[:1] in (b"\x01", b"\x02") else 0
@@ -108,8 +108,8 @@ def describe_receipt(transaction: Mapping[str, object]) -> dict[str, object]:
         "from": transaction["from"],
         "to": transaction["to"],
         "contractAddress": None if transaction["to"] else find_receiver(transaction),
-        "cumulativeGasUsed": hex(_TRANSFER_GAS),
-        "gasUsed": hex(_TRANSFER_GAS),
+        "cumulativeGasUsed": hex(TRANSFER_GAS),
+        "gasUsed": hex(TRANSFER_GAS),
         "effectiveGasPrice": transaction["gasPrice"],
         "logs": [],
         "logsBloom": _EMPTY_BLOOM,
@@ -139,7 +139,7 @@ def describe_header(
         "logsBloom": _EMPTY_BLOOM,
         "difficulty": "0x1",
         "gasLimit": gas_limit,
-        "gasUsed": hex(_TRANSFER_GAS * len(transactions)),
+        "gasUsed": hex(TRANSFER_GAS * len(transactions)),
         "timestamp": hex(timestamp),
         "extraData": extra_data,
         "mixHash": "0x" + "0" * 64,

@@ -11,6 +11,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import parse_certificate
 from bevel_tui.platforms.fabric.exposure.password_names import CA_ADMIN_VARIABLE, MOUNT_PATH, identity_key
 from bevel_tui.records.restricted_job import MARK
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.clock import moment
 from bevel_tui.sandbox.ledger_certificates import common_name_of
 from bevel_tui.sandbox.ledgers.fabric.ledgers import digest
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
@@ -66,6 +67,8 @@ async def start_ca(context: PodContext) -> None:
     """Simulate the startup of a CA, which registers its administrator but never overwrites an existing password."""
     login = context.search(r'(?:start -b |_BOOT=")([^:\s]+):([^"\s]+)', "Error: The '-b user:pass' option is required")
     (await _open_database(context)).passwords.setdefault(login[1], expand_variables(context, login[2]))
+    for message in ("Initialized sqlite3 database", "Listening on https://0.0.0.0:7054"):
+        context.log(f"{moment():%Y/%m/%d %H:%M:%S} [INFO] {message}")
 
 
 async def set_passwords(context: PodContext) -> None:

@@ -106,6 +106,9 @@ def add_block(world: World, channel: SimulatedChannel, transaction: Mapping[str,
     leader = blocks.find_leader(world, channel, orderers)
     identity = identify_node(world, leader, blocks.ORDERER_PORT) if leader else ("", b"")
     header = encode((1, encode((1, base64.b64decode(serialize_identity(*identity))))))
+    state: Mapping[str, object] = channel.save_state()
+    if channel.blocks and channel.blocks[-1].state == state:  # Sharing it saves memory on a busy channel.
+        state = channel.blocks[-1].state
     replication.append_block(
         world,
         channel,
@@ -115,7 +118,7 @@ def add_block(world: World, channel: SimulatedChannel, transaction: Mapping[str,
             data=hashlib.sha256(content).digest(),
             orderer=base64.b64encode(encode((2, header))).decode(),
             code=code,
-            state=channel.save_state(),
+            state=state,
         ),
     )
     return transaction_id
