@@ -52,7 +52,7 @@ _UNKNOWN_CA = "x509: certificate signed by unknown authority"
         (
             "etcd-io/etcd/issues/16220",
             "panic: tocommit(3730) is out of range [lastIndex(0)]\nvendor/go.etcd.io/etcd/server/v3/etcdserver.(*zapRaftLogger).Panicf",
-            "working member",
+            "working node",
         ),
         (
             "m-lab/tcp-info/issues/126",

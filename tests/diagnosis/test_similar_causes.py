@@ -155,7 +155,7 @@ def test_only_an_early_memory_kill_suggests_open_files(image: str, seconds: int,
 @pytest.mark.parametrize(
     ("taint", "other_reason", "expected"),
     [
-        ("NodeWithImpairedVolumes", "", "Repair the nodes"),
+        ("NodeWithImpairedVolumes", "", "Repair the Kubernetes nodes"),
         ("dedicated", "", "placement.tolerations"),
         ("dedicated", ", 2 node(s) didn't match node selector", "some Kubernetes nodes have a taint"),
         ("node-role.kubernetes.io/control-plane", ", 2 node(s) didn't match node selector", "placement.node_selector"),
@@ -438,7 +438,7 @@ def test_cordoned_node_of_a_volume_is_named(is_cordoned):
     node["metadata"]["labels"] = {"kubernetes.io/hostname": "worker-2"}
     node["spec"]["unschedulable"] = is_cordoned
     others = {"PersistentVolumeClaim": [claim], "PersistentVolume": [volume], "Node": [build.node(), node]}
-    assert ("cordoned nodes: worker-2" in describe_cluster(build.merge(objects, others))) == is_cordoned
+    assert ("cordoned Kubernetes nodes: worker-2" in describe_cluster(build.merge(objects, others))) == is_cordoned
 
 
 def test_denied_seal_needs_a_token_not_a_role():

@@ -299,7 +299,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
     Recorded(
         "cluster-without-nodes",
         f"{GITHUB}rancher/rancher/issues/4587",
-        r"no nodes",
+        r"no Kubernetes nodes",
         r"nodes?",
         "Pod/node-0",
         {**merge({"Pod": [pod(scheduled="no nodes available to schedule pods")]}), "Node": []},
