@@ -108,7 +108,7 @@ class ClusterFact:
         if self.what == "server":
             return "{cluster: server}"
         if self.what in ("gateway-address", "node-address"):
-            holder = "the gateway" if self.what == "gateway-address" else "a Kubernetes node"
+            holder = "the gateway" if self.what == "gateway-address" else "a node"
             cluster_note = f" of {self.cluster}" if self.cluster else ""
             return f"{{cluster: address of {holder}{cluster_note}}}"
         return f"{{cluster: {self.what} of StorageClass {self.storage_class or '(default)'}}}"

@@ -85,7 +85,7 @@ def test_finding_keeps_the_right_detail(log, expected):
 
 
 @pytest.mark.parametrize(
-    ("path", "expected"), [("/home/node/db/1.sst", "node's disk"), ("/data/db/1.sst", "Expand the claim")]
+    ("path", "expected"), [("/home/node/db/1.sst", "Kubernetes node's disk"), ("/data/db/1.sst", "Expand the claim")]
 )
 def test_full_disk_is_the_claim_only_below_its_mount(path, expected):
     cluster = build.crashing(f"Error: write {path}: no space left on device")
