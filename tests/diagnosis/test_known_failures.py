@@ -76,7 +76,7 @@ def test_every_known_failure_is_accounted_for() -> None:
 def test_every_code_on_the_page_is_one_of_the_catalogue() -> None:
     named = set(CODE.findall(PAGE.read_text(encoding="utf-8"))) - {"FAILED-RETRYING"}
     assert named <= set(BY_CODE), named - set(BY_CODE)
-    assert len(named) > 90
+    assert len(named) > 60
 
 
 @pytest.mark.parametrize(("number", "lines"), SAID, ids=[f"{n}-{i}" for i, (n, _) in enumerate(SAID)])

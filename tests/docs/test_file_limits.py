@@ -13,7 +13,7 @@ ROWS = {
     "preset": (load.MAX_SIZE >> 20, strict_yaml_parser.MAX_VALUES, strict_yaml_parser.MAX_DEPTH),
     "Besu genesis": (partner_file.MAX_FILE_SIZE >> 20, partner_file._MAX_DEPTH),
     "kubeconfig": (contexts.MAX_SIZE >> 20, contexts._MAX_VALUES, bounded_parsers.MAX_DEPTH),
-    "bundle": (bundle_file.MAX_BYTES, bundle_file.MAX_ITEMS),
+    "handoff bundle": (bundle_file.MAX_BYTES, bundle_file.MAX_ITEMS),
     "snapshot in JSON": (snapshot_file.MAX_SIZE >> 20, snapshot_file.MAX_JSON_VALUES),
     "snapshot in YAML": (snapshot_file.MAX_SIZE >> 20, snapshot_file.MAX_YAML_VALUES, bounded_parsers.MAX_DEPTH),
 }
