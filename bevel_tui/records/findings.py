@@ -9,7 +9,7 @@ from typing import Literal, NamedTuple, TypeVar
 from pydantic import BaseModel, ConfigDict, PrivateAttr
 
 from bevel_tui.records.advised_record import AdvisedRecord
-from bevel_tui.records.commands import CommandEffect
+from bevel_tui.records.commands import CommandEffect, ShellCommand
 from bevel_tui.records.remedy import Basis, Remedy, choose_remedy, make_remedy
 from bevel_tui.records.trace import HopOutcome, PathTrace
 
@@ -42,6 +42,8 @@ class Facts:
     is_image_changed: bool = False
     #: the manual change that the finding is about, as a clause with the values, the author and the time
     change: str = ""
+    #: a fix that changes objects outside the network. Scripts run `Finding.command`, so this is only offered for copying.
+    owner_command: ShellCommand | None = None
     #: the Ingress class, if the problem affects all Ingresses of that class
     ingress_class: str = ""
     #: the Secret with a route's certificate, if the problem affects all routes that use it

@@ -68,16 +68,24 @@ def group_revisions(secrets: Iterable[Object]) -> dict[str, tuple[Record, ...]]:
     return revisions
 
 
+def read_modified_time(labels: Mapping[str, str]) -> float | None:
+    """Return when Helm last wrote a release record, in seconds since the epoch.
+
+    A new revision inherits the previous one's labels, so its ``modifiedAt`` can be older than its ``createdAt``.
+    """
+    stamps = (str(labels.get(name)) for name in ("modifiedAt", "createdAt"))
+    return max((float(stamp) for stamp in stamps if stamp.isdigit()), default=None)
+
+
 def _read_record(secret: KubeObject) -> Record:
     labels = secret.labels
-    stamp = labels.get("modifiedAt") or labels.get("createdAt")
     return Record(
         revision=int(labels.get("version") or 0),
         status=labels.get("status") or "unknown",
         secret=secret.name,
         digest=labels.get(DIGEST),
         network=labels.get(NETWORK),
-        modified=float(stamp) if stamp and stamp.isdigit() else None,
+        modified=read_modified_time(labels),
         taken_over=TAKEN_OVER in labels,
         is_closed=CLOSED in labels,
         has_current_defaults=DEFAULTS in labels,

@@ -10,25 +10,30 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import IntEnum
 from typing import NamedTuple
 
 from rich.cells import cell_len
 
-from bevel_tui.views.state_labels import Line, Span, draw_sign, glyph, plural, style
+from bevel_tui.views.state_labels import CAUSE, SUSPECT, Line, Span, draw_sign, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_frame, measure
 
 #: the state of a component that is not deployed yet, so nothing is known about it
 PLANNED = "planned"
 #: the state of a component that is affected by a fault elsewhere
 AFFECTED = "affected"
+#: the state of a link that the nodes use, but that has not passed a recent test
+CONNECTED = "connected"
+_HIGHLIGHTS = (CAUSE, SUSPECT)
 _NODE_SIGNS = {
     "ok": "●", "unchanged": "●", "running": "◐", "waiting": "◐", "warning": "!", "unknown": "?", "failed": "✗", "timed-out": "✗",
-    AFFECTED: "◌",
+    AFFECTED: "◌", CAUSE: "✗", SUSPECT: "!",
 }  # fmt: skip
 #: states from most to least urgent
 _WORST_FIRST = (
+    CAUSE,
+    SUSPECT,
     "failed",
     "timed-out",
     "unknown",
@@ -40,6 +45,7 @@ _WORST_FIRST = (
     PLANNED,
     "absent",
     "skipped",
+    CONNECTED,
     "ok",
     "stopped",
 )
@@ -62,7 +68,14 @@ _LOSS_OUTCOMES = {
     "warning": ("! stops", "!"),
     "unknown": ("? unknown", "?"),
 }
-_EDGES = {"failed": "bold red", "warning": "yellow", "unknown": "yellow", "running": "cyan"}
+_EDGES = {
+    CAUSE: "bold red",
+    SUSPECT: "yellow",
+    "failed": "bold red",
+    "warning": "yellow",
+    "unknown": "yellow",
+    "running": "cyan",
+}
 
 
 class DrawnNode(NamedTuple):
@@ -148,7 +161,7 @@ class Drawing:
     @property
     def broken_links(self) -> list[str]:
         """The failed links, each formatted like ``east → west``."""
-        return [f"{start} → {end}" for (start, end), state in self.links.items() if state == "failed"]
+        return [f"{start} → {end}" for (start, end), state in self.links.items() if state in ("failed", *_HIGHLIGHTS)]
 
 
 def dim_blocked_links(
@@ -215,12 +228,27 @@ def draw(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None = None) 
         return RenderedDrawing([], {})
     if drawing.topics:
         return _draw_topics(drawing, canvas, selected)
+    # without arrows, only a caption can show a broken link
+    reserved = bool(drawing.broken_links) and not _measure_arrows(drawing, canvas.width)
     for detail in _Detail:
         picture = _draw_boxes(drawing, canvas.width, detail, selected)
-        if len(picture.lines) <= canvas.height:
+        if len(picture.lines) + reserved <= canvas.height:
             picture.lines.extend(_list_captions(drawing, canvas)[: canvas.height - len(picture.lines)])
             return picture
-    return _draw_names_only(drawing, canvas, selected)
+    faults = [*_list_entrance_causes(drawing, canvas), *_list_broken_links(drawing, canvas)][: canvas.height - 1]
+    picture = _draw_names_only(drawing, replace(canvas, height=canvas.height - len(faults)), selected)
+    picture.lines.extend(faults)
+    return picture
+
+
+def _list_entrance_causes(drawing: Drawing, canvas: Canvas) -> list[Line]:
+    """Name the gateways and DNS names that are causes, for a drawing without the borders that would show them."""
+    spans: list[Span] = []
+    for box in drawing.clusters:
+        for part, state in (("gateway", box.gateway_state), ("DNS", box.domain_state)):
+            if state in _HIGHLIGHTS:
+                spans += [*_draw_label(state, f"{box.name}'s {part}", ""), (" ", "")]
+    return [canvas.fit(*spans)] if spans else []
 
 
 def _draw_topics(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
@@ -236,6 +264,9 @@ def _draw_topics(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None)
 def _list_broken_links(drawing: Drawing, canvas: Canvas) -> list[Line]:
     names = ", ".join(drawing.broken_links).replace(" → ", canvas.arrow)
     sign = glyph("failed", unicode=canvas.unicode)
+    worst = find_worst(drawing.links.values())
+    if worst in _HIGHLIGHTS:
+        return [canvas.fit(*_draw_label(worst, f"no connection: {names}", ""))]
     return [canvas.fit((f"{sign} no connection: {names}", "bold red"))] if names else []
 
 
@@ -346,7 +377,7 @@ def _join_boxes(boxes: Sequence[Sequence[Line]], between: Sequence[Line], left: 
 def _frame_box(cluster: ClusterBox, content: Sequence[_Inner], canvas: Canvas, name_style: str) -> list[Line]:
     label = Canvas(canvas.width - 6)
     edge = _EDGES.get(cluster.state, "dim")
-    title = label.fit(_draw_state_sign(cluster.state), (cluster.name, name_style))
+    title = label.fit(*_draw_label(cluster.state, cluster.name, name_style))
     if cluster.phases:  # the lines show the state, and a bright frame would be mistaken for focus
         edge = "cyan" if name_style == "match" else "dim"
         title = label.fit(*title, (f"  {cluster.owners}".rstrip(), "dim"))
@@ -364,10 +395,11 @@ def _draw_loss(state: str, canvas: Canvas) -> Line:
 
 
 def _draw_gateway(cluster: ClusterBox, canvas: Canvas) -> Line:
-    gateway = (_draw_state_sign(cluster.gateway_state), cluster.gateway) if cluster.gateway else ()
-    is_at_fault = cluster.domain_state in ("failed", "warning")
+    name = "gateway" if cluster.gateway_state in _HIGHLIGHTS else cluster.gateway
+    gateway = _draw_label(cluster.gateway_state, name, "") if name else ()
+    is_at_fault = cluster.domain_state in ("failed", "warning", *_HIGHLIGHTS)
     if is_at_fault:
-        domain = (draw_sign(cluster.domain_state), (f"DNS {cluster.domain}".rstrip(), style(cluster.domain_state)))
+        domain = _draw_label(cluster.domain_state, f"DNS {cluster.domain}".rstrip(), style(cluster.domain_state))
     else:
         domain = (("", ""), (cluster.domain, "dim"))
     line = canvas.fit(*gateway, "  " if gateway and domain[1][0] else "", *domain)
@@ -383,7 +415,9 @@ def _list_content(
         return [(line, None) for line in _list_phases(cluster, drawing.topics, canvas)]
     if detail is _Detail.TOTALS:
         count = plural(len(cluster.organizations), "org")
-        return [(_spread(canvas, [(count, "dim")], _draw_nodes(cluster.nodes, canvas.width - len(count) - 1)), None)]
+        culprit = next((box for box in cluster.organizations if box.state in _HIGHLIGHTS), None)
+        label: Line = _draw_label(culprit.state, culprit.name, "") if culprit else ((count, "dim"),)
+        return [(_spread(canvas, label, _draw_nodes(cluster.nodes, canvas.width - measure(label) - 1)), None)]
     gap: list[_Inner] = [((), None)] if detail is _Detail.ROOMY else []
     content = list(gap)
     for organization in cluster.organizations:
@@ -393,9 +427,9 @@ def _list_content(
 
 
 def _draw_organization(box: OrganizationBox, canvas: Canvas, detail: _Detail, is_selected: bool) -> list[Line]:
-    sign = _draw_state_sign(box.state) if box.state in ("failed", "warning", "unknown") else ""
+    state = box.state if box.state in ("failed", "warning", "unknown", *_HIGHLIGHTS) else PLANNED
     unselected_style = "dim" if box.state == AFFECTED else "bold"
-    name = (sign, (box.name, "match" if is_selected else unselected_style))
+    name = _draw_label(state, box.name, "match" if is_selected else unselected_style)
     if detail is _Detail.ORGANIZATIONS:
         return [_spread(canvas, name, _draw_nodes(box.nodes, canvas.width // 2))]
     has_room = max(_NOTES_FROM, cell_len(box.name) + len(box.note) + 3) <= canvas.width
@@ -436,12 +470,24 @@ def _draw_nodes(nodes: Sequence[DrawnNode], width: int) -> Line:
     """Draw a symbol for each node, or a count if the symbols do not fit."""
     gap = " " if 2 * len(nodes) - 1 <= width else ""
     if gap or len(nodes) <= width:
-        return tuple(
-            ((gap if n else "") + _get_node_sign(node.state), style(node.state)) for n, node in enumerate(nodes)
-        )
+        return tuple(_draw_node_signs(nodes, gap, has_spare_cell=2 * len(nodes) <= width))
     state = find_worst(node.state for node in nodes)
     ready = sum(node.state in ("ok", "unchanged") for node in nodes)
     return ((f"{_get_node_sign(state)} {f'{ready}/' if ready else ''}{len(nodes)}", style(state)),)
+
+
+def _draw_node_signs(nodes: Sequence[DrawnNode], gap: str, *, has_spare_cell: bool) -> Iterator[Span]:
+    """Yield the nodes' symbols. A cause's highlight extends over the gaps beside it."""
+    previous = ""
+    for node in nodes:
+        lead = gap if previous else ""
+        if previous in _HIGHLIGHTS:
+            yield lead, style(previous)
+            lead = ""
+        yield lead + _get_node_sign(node.state), style(node.state)
+        previous = node.state
+    if previous in _HIGHLIGHTS and has_spare_cell:
+        yield gap, style(previous)
 
 
 def _draw_arrows(drawing: Drawing, canvas: Canvas, arrow_width: int) -> list[Line]:
@@ -459,8 +505,9 @@ def _draw_arrows(drawing: Drawing, canvas: Canvas, arrow_width: int) -> list[Lin
         lines[top] = ((" ◀┄┄┄┄┄▶ ", "dim"),)
         return lines
     for line, state, form in zip((top, top + 1), states, _ARROW_FORMS[arrow_width], strict=True):
-        arrow = form.format(glyph(state)) if state else form.format("─").replace("─", "┄")
-        lines[line] = ((arrow.ljust(canvas.width), style(state) if state else "dim"),)
+        arrow = form.format("─" if state in (None, CONNECTED) else glyph(str(state)))
+        arrow = arrow if state else arrow.replace("─", "┄")
+        lines[line] = ((arrow.ljust(canvas.width), style(state or "") or "dim"),)
     return lines
 
 
@@ -470,13 +517,13 @@ def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
     With more than two clusters, arrows would be cluttered, so links are described here.
     """
     has_many = len(drawing.clusters) > 2
-    captions = _list_broken_links(drawing, canvas) if has_many else []
+    captions = [] if _measure_arrows(drawing, canvas.width) else _list_broken_links(drawing, canvas)
     if has_many and not captions:
         working = list(drawing.links.values()).count("ok")
         if working:
             count = len(drawing.clusters) * (len(drawing.clusters) - 1)
             text = f"{working} of {count} links between clusters work"
-            untested = count - len(drawing.links)
+            untested = count - sum(state != CONNECTED for state in drawing.links.values())
             text += f", {untested} untested" if untested > 0 else ""
             captions.append(canvas.fit(("✓ " if working == count else "", "green"), (text, "dim")))
     if drawing.facts:
@@ -496,9 +543,9 @@ def _draw_names_only(drawing: Drawing, canvas: Canvas, selected: DrawingPart | N
     for line, start in enumerate(range(0, len(clusters), per_line)):
         spans: list[Span] = [(" " * left, "")]
         for cluster in clusters[start : start + per_line]:
-            word = Canvas(pitch - _GAP).fit(
-                _draw_state_sign(cluster.state), (cluster.name, _style_name(cluster, selected))
-            )
+            states = (part.state for part in (cluster, *cluster.organizations, *cluster.nodes))
+            state = next((one for one in states if one in _HIGHLIGHTS), cluster.state)
+            word: Line = Canvas(pitch - _GAP).fit(*_draw_label(state, cluster.name, _style_name(cluster, selected)))
             signs = _draw_nodes(cluster.nodes, pitch - _GAP - measure(word) - 1)
             if measure(word) + measure(signs) < pitch - _GAP:
                 word = (*word, (" ", ""), *signs)
@@ -509,8 +556,11 @@ def _draw_names_only(drawing: Drawing, canvas: Canvas, selected: DrawingPart | N
     return picture
 
 
-def _draw_state_sign(state: str) -> Span:
-    return ("", "") if state == PLANNED else draw_sign(state)
+def _draw_label(state: str, text: str, kind: str) -> tuple[Span, Span]:
+    """Draw a state's symbol and a text in the style `kind`. For a cause, both are highlighted."""
+    if state in _HIGHLIGHTS:
+        return (f" {glyph(state)} ", style(state)), (f"{text} ", kind if kind == "match" else style(state))
+    return ("", "") if state == PLANNED else draw_sign(state), (text, kind)
 
 
 def _get_node_sign(state: str) -> str:

@@ -16,9 +16,9 @@ from bevel_tui.records.commands import ShellCommand, bevel_tui_command
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.views.fault_marks import locate_faults
 from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.report.recorded_logs import complete_findings
+from bevel_tui.views.situation.causes import locate_roots
 
 #: the kinds of objects that represent a ledger node; others, such as machines and Secrets, keep their own names
 _NODE_KINDS = frozenset({"Pod", "StatefulSet", "Deployment", "Ledger"})
@@ -58,7 +58,8 @@ def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
     If a root cause affects a single ledger node, that node's name and organization are added to its facts.
     """
     named = {}
-    for cause in locate_faults(snapshot, diagnosis).causes:
+    causes = [cause for network in snapshot.networks for cause in locate_roots(snapshot, diagnosis, network)]
+    for cause in causes:
         root = cause.finding
         if len(cause.nodes) == 1 and root.kind in _NODE_KINDS and root.code not in list_codes("names-no-node"):
             facts = replace(root.facts, organization=cause.nodes[0].organization, node=cause.nodes[0].release)

@@ -110,6 +110,11 @@ class NetworkState:
         return _APPEARANCES[self.name].style
 
     @property
+    def sign(self) -> str:
+        """The `state_labels` state whose symbol is used."""
+        return _APPEARANCES[self.name].sign
+
+    @property
     def action(self) -> NextAction:
         """The action that the user should take next."""
         return WATCH if self.has_waiting_run else _APPEARANCES[self.name].action
@@ -131,11 +136,12 @@ class NetworkState:
 
     def draw_sign(self, *, unicode: bool = True) -> str:
         """Return the state's symbol, such as ``✓``."""
-        return glyph(_APPEARANCES[self.name].sign, unicode=unicode)
+        return glyph(self.sign, unicode=unicode)
 
-    def draw_badge(self) -> Span:
-        """Return a badge with the state's symbol and label on a coloured background."""
-        return f" {self.draw_sign()} {self.word.upper()} ", f"reverse {self.style}".strip()
+    def draw_badge(self, note: str = "") -> Span:
+        """Return a badge with the state's symbol and label, and a `note`, on a coloured background."""
+        label = f"{self.word.upper()} {note}".rstrip()
+        return f" {self.draw_sign()} {label} ", f"reverse {self.style}".strip()
 
 
 _ASKING = NetworkState("asking", "Querying the nodes")

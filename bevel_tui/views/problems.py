@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.events import RunFinished
     from bevel_tui.records.findings import Finding
 
-_EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command deletes data."}
+EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command deletes data."}
 #: how many affected places to list, and their maximum total width; the rest are only counted
 _NAMED_PLACES = 6
 _PLACES_WIDTH = 90
@@ -163,8 +163,8 @@ def list_paragraphs(
     for line in problem.remedy.splitlines():
         paragraphs.append(Paragraph(((label, "dim"), (line.strip(), "")), hang))
         label = " " * hang
-    if problem.effect in _EFFECTS:
-        paragraphs.append(Paragraph(((label, "dim"), (_EFFECTS[problem.effect], "yellow")), hang))
+    if problem.effect in EFFECTS:
+        paragraphs.append(Paragraph(((label, "dim"), (EFFECTS[problem.effect], "yellow")), hang))
     if problem.command and problem.command not in problem.remedy:
         prompt = margin + (labels.reading if problem.effect == "reads" else labels.command)
         paragraphs.append(Paragraph(((prompt, "dim"), (problem.command, "cyan")), len(prompt), is_command=True))

@@ -30,6 +30,10 @@ def _escape_character(match: re.Match[str]) -> str:
     return f"\\x{code:02x}" if code < 0x100 else f"\\u{code:04x}"
 
 
+#: The marks of an incident's cause, and of an unconfirmed one. Reverse video also stands out without colour.
+CAUSE = "cause"
+SUSPECT = "suspect"
+
 #: the label, symbol, ASCII symbol and style for each state
 _STATES: dict[str, tuple[str, str, str, str]] = {
     "planned": ("pending", "·", ".", "dim"),
@@ -48,6 +52,8 @@ _STATES: dict[str, tuple[str, str, str, str]] = {
     "absent": ("not installed", "·", ".", "dim"),
     "stopped": ("stopped", "■", "#", "dim"),
     "affected": ("affected", "◌", "o", "dim"),
+    CAUSE: ("cause", "✗", "x", "reverse bold red"),
+    SUSPECT: ("suspected", "!", "!", "reverse yellow"),
 }
 
 

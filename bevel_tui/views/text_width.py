@@ -111,6 +111,14 @@ def wrap(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
     return _restore_styles(text, _fill_lines(_split_words(text, width - hang), width, hang), line, hang)
 
 
+def wrap_briefly(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
+    """Wrap the spans into at most `canvas.height` lines, and end with an ellipsis if there is more."""
+    lines = wrap(canvas, *spans, hang=hang)
+    if len(lines) <= canvas.height:
+        return lines
+    return [*lines[: canvas.height - 1], canvas.fit(*lines[canvas.height - 1], canvas.ellipsis)]
+
+
 def wrap_for_terminal(width: int, *spans: Span | str, hang: int | None = None) -> list[Line]:
     """Wrap the spans between words, but keep commands and addresses whole, even if they are wider than `width`.
 

@@ -51,3 +51,16 @@ def format_age(now: float, when: float | None) -> str:
     seconds = max(0.0, now - when)
     unit, length = next((pair for pair in (("d", 86400), ("h", 3600), ("m", 60)) if seconds >= 2 * pair[1]), ("s", 1))
     return f"{seconds // length:.0f}{unit}"
+
+
+def format_period(seconds: float, *, is_exact: bool = True) -> str:
+    """Format how long something has lasted, such as ``41 s``, ``3 days`` or ``at least 2 min 10 s``."""
+    text = f"{max(0, int(seconds))} s" if seconds < 60 else duration(seconds)
+    if seconds >= 2 * 86400:
+        text = plural(int(seconds // 86400), "day")
+    return text if is_exact else f"at least {text}"
+
+
+def format_moment(when: float, now: float) -> str:
+    """Format a past time as the local time of day, or as ``3d ago`` if that would be ambiguous."""
+    return time_of_day(when, None) if now - when < 86400 else f"{format_age(now, when)} ago"

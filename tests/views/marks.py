@@ -3,14 +3,16 @@
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.overview import overview
+from bevel_tui.views.situation.evaluate import evaluate_situations
+from bevel_tui.views.state_labels import CAUSE, SUSPECT
 
 
 def draw_snapshot(snapshot):
     diagnosis = diagnose(snapshot)
-    return describe_snapshot(snapshot, overview(snapshot, diagnosis), diagnosis)
+    return describe_snapshot(snapshot, overview(snapshot, diagnosis), evaluate_situations(snapshot, diagnosis))
 
 
-def list_marks(drawing, states=("failed", "warning")):
+def list_marks(drawing, states=(CAUSE, SUSPECT, "failed", "warning")):
     """The innermost parts in these states, such as ``carrier/peer#1``, ``west gateway`` or ``east>west``."""
     marks = [f"{start}>{end}" for (start, end), state in sorted(drawing.links.items()) if state in states]
     for cluster in drawing.clusters:

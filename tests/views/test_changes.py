@@ -1,101 +1,164 @@
-"""The dashboard's timeline: what a person would tell another of two snapshots of one watch."""
-
-from __future__ import annotations
+"""Incidents, outages and the history over several snapshots of one watch."""
 
 import copy
 from dataclasses import replace
-from typing import Any
+from datetime import UTC, datetime
+from functools import cache
+from pathlib import Path
 
-from bevel_tui import api
-from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.findings import Diagnosis
-from bevel_tui.records.snapshot import Access, ClusterSnapshot, Snapshot
-from bevel_tui.views.dashboard.changes import list_changes
-from tests.ui.dashboard.recorded import checked, cluster_dead, healthy, image_gone
+import pytest
 
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.kubernetes.changed_objects import CREATED
+from bevel_tui.records.release_revision import read_modified_time
+from bevel_tui.records.snapshot import ChangedObject
+from bevel_tui.records.snapshot_file import load
+from bevel_tui.views.dashboard.changes import ChangeHistory
+from bevel_tui.views.dashboard.state_lines import draw_states
+from bevel_tui.views.situation.evaluate import evaluate_situations
+from bevel_tui.views.situation.model import Outage
+from bevel_tui.views.text_width import Canvas
+from tests.ui.dashboard.recorded import POD, healthy, image_gone, scaled_to_zero, stopped, unasked
 
-def told(before: Snapshot, after: Snapshot) -> list[tuple[str, str, str]]:
-    found = list_changes(before, after, api.diagnose(before), api.diagnose(after))
-    assert all(entry.time == after.taken for entry in found)
-    return [(entry.about.cluster, entry.state, entry.text) for entry in found]
-
-
-def east(snapshot: Snapshot) -> ClusterSnapshot:
-    found = snapshot.cluster("east")
-    assert isinstance(found, ClusterSnapshot)
-    return found
-
-
-def with_east(snapshot: Snapshot, **fields: Any) -> Snapshot:
-    changed = replace(east(snapshot), **fields)
-    return replace(snapshot, clusters=(changed, *snapshot.clusters[1:]))
+START = healthy().taken
 
 
-def test_nothing_changed_is_nothing_told() -> None:
-    snapshot = healthy()
-    assert told(snapshot, snapshot) == []
+class WatchedHistory:
+    """Plays snapshots ten seconds apart."""
+
+    def __init__(self, *snapshots):
+        self.history = ChangeHistory()
+        self.situations = {}
+        self.now = START - 10
+        for snapshot in snapshots:
+            self.play(snapshot)
+
+    def play(self, snapshot, diagnosis=None, repairing=None):
+        """Return the new entries, as (state, text)."""
+        self.now += 10
+        snapshot = replace(snapshot, taken=self.now)
+        self.situations = evaluate_situations(snapshot, diagnosis or diagnose(snapshot), self.situations)
+        (self.situation,) = self.situations.values()
+        known = len(self.history.entries)
+        self.history.record(snapshot, self.situations, repairing)
+        return [(entry.state, entry.text) for entry in list(self.history.entries)[known:]]
 
 
-def test_a_problem_comes_and_goes() -> None:
-    well, ill = healthy(), image_gone()
-    came = told(well, ill)
-    assert any(state == "error" and text.startswith("POD-IMG-NOTFOUND: ") for _, state, text in came)
-    gone = told(ill, well)
-    assert any(state == "ok" and "POD-IMG-NOTFOUND" in text for _, state, text in gone)
+def read_badge(situations, now):
+    return draw_states(situations, now, Canvas(200), menu_key="")[0][0][0].strip()
 
 
-def test_a_cluster_stops_answering_and_comes_back() -> None:
-    well, dead = healthy(), cluster_dead()
-    name = next(c.cluster for c in dead.clusters if c.access.state != "ok")
-    assert (name, "failed") in {(cluster, state) for cluster, state, _ in told(well, dead)}
-    assert (name, "ok", "reachable again") in told(dead, well)
+@cache
+def lose_quorum():
+    return scaled_to_zero("validator-1", "validator-2")
 
 
-def test_releases() -> None:
-    snapshot = healthy()
-    first, *rest = east(snapshot).releases
-
-    def to(*releases: Any) -> list[tuple[str, str, str]]:
-        after = with_east(snapshot, releases=releases)
-        found = list_changes(snapshot, after, Diagnosis(), Diagnosis())
-        return [(entry.about.cluster, entry.state, entry.text) for entry in found]
-
-    name = f"release {first.namespace}/{first.name}"
-    assert to(*rest) == [("east", "skipped", f"{name} was removed")]
-    assert to(replace(first, status="failed", revision=2), *rest) == [("east", "failed", f"{name}: failed, revision 2")]
-    assert to(replace(first, status="pending-upgrade", revision=2), *rest) == [("east", "waiting", f"{name}: pending-upgrade, revision 2")]  # fmt: skip
+def change_east(snapshot, **fields):
+    east, west = snapshot.clusters
+    return replace(snapshot, clusters=(replace(east, **fields), west))
 
 
-def test_timeline_counts_restarts_but_not_new_pods() -> None:
-    snapshot = healthy()
-    pods = [copy.deepcopy(dict(pod)) for pod in east(snapshot).of("Pod")]
-    target = next(pod for pod in pods if pod["status"].get("containerStatuses"))
-    target["status"]["containerStatuses"][0]["restartCount"] = 4
-    fresh = copy.deepcopy(target)
-    fresh["metadata"]["name"] = "fresh"
-    after = with_east(snapshot, objects={**east(snapshot).objects, "Pod": (*pods, fresh)})
-    found = [entry.text for entry in list_changes(snapshot, after, Diagnosis(), Diagnosis())]
-    meta = target["metadata"]
-    assert found == [f"Pod {meta['namespace']}/{meta['name']} restarted (4 in total)"]
+def format_time(seconds):
+    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%SZ}"
 
 
-def test_checks_that_change_their_answer() -> None:
-    bad = checked()
-    good = replace(bad, checks=tuple(c.model_copy(update={"status": "ok", "summary": "well"}) for c in bad.checks))
-    failed = {c.target for c in bad.checks if c.status == "failed"}
-    found = [e for e in list_changes(good, bad, Diagnosis(), Diagnosis()) if e.text.startswith("check ")]
-    assert {e.state for e in found} == {"failed"} and len(found) == sum(c.status == "failed" for c in bad.checks)
-    assert all(any(target in e.text for target in failed) for e in found)
-    skipped = replace(bad, checks=tuple(_skip(c) for c in bad.checks))
-    assert not [e for e in list_changes(skipped, bad, Diagnosis(), Diagnosis()) if e.text.startswith("check ")]
+def test_a_healthy_network_has_no_history():
+    assert not WatchedHistory(healthy(), healthy()).history.entries
 
 
-def _skip(check: CheckResult) -> CheckResult:
-    return check.model_copy(update={"status": "skipped"})
+def test_an_observed_outage_has_a_start_and_an_end():
+    watch = WatchedHistory(healthy(), lose_quorum(), lose_quorum())
+    assert read_badge(watch.situations, watch.now) == "✗ DOWN for 10 s"
+    assert watch.play(healthy())[-2:] == [
+        ("ok", "The ledger works again. It was down for 20 s."),
+        ("ok", "The incident is resolved: the network is healthy."),
+    ]
+    assert watch.situation.outages == (Outage(START + 10, START + 20, START + 30),)
 
 
-def test_access_alone_is_told_once() -> None:
-    snapshot = healthy()
-    after = with_east(snapshot, access=Access("unreachable", "no route to host", ""))
-    found = list_changes(snapshot, after, Diagnosis(), Diagnosis())
-    assert [(e.state, e.text) for e in found] == [("failed", "no route to host")]
+def test_an_outage_that_began_unobserved_has_a_minimum_length():
+    watch = WatchedHistory(unasked(), lose_quorum(), lose_quorum())
+    assert read_badge(watch.situations, watch.now) == "✗ DOWN for at least 10 s"
+    watch = WatchedHistory(healthy())
+    watch.now += 3600  # the laptop was asleep
+    watch.play(lose_quorum())
+    assert not watch.situation.open_outage.is_start_known
+
+
+@pytest.mark.parametrize(("name", "minutes"), [("besu-grown-rounds", (13, 14)), ("fabric-read-only-orderers", (1, 1))])
+def test_blocks_and_pods_date_an_outage_from_before_the_dashboard(name, minutes):
+    snapshot = load(Path(__file__).parents[1] / "diagnosis" / "real" / f"{name}.json.gz")
+    (situation,) = evaluate_situations(snapshot, diagnose(snapshot)).values()
+    assert (snapshot.taken - situation.open_outage.start) // 60 in minutes
+    assert not situation.open_outage.is_start_known
+
+
+def test_unknown_neither_opens_nor_resolves_an_outage():
+    watch = WatchedHistory(healthy(), unasked())
+    assert (watch.situation.state.name, watch.situation.onset, watch.situation.outages) == ("unknown", None, ())
+    watch = WatchedHistory(healthy(), lose_quorum(), unasked())
+    assert watch.situation.outages == (Outage(START + 10, START + 10),)
+    assert [entry.state for entry in watch.history.entries if not entry.about.cluster] == ["failed", "unknown"]
+
+
+def test_a_finding_that_disappears_resolves_nothing():
+    assert WatchedHistory(healthy(), lose_quorum()).play(lose_quorum(), Diagnosis()) == []
+
+
+def test_stopping_a_network_ends_its_outage_without_a_tick():
+    watch = WatchedHistory(lose_quorum())
+    assert [state for state, _ in watch.play(stopped())] == ["stopped"]
+    assert watch.situation.open_outage is None
+
+
+def test_a_healthy_network_cannot_have_a_cause():
+    place = {"cluster": "east", "namespace": "supplychain-bes", "kind": "Pod", "name": POD}
+    stale = Finding(code="CERT-ADDRESS", severity="warning", cause="An old log line.", remedy="", **place)
+    watch = WatchedHistory()
+    watch.play(healthy(), Diagnosis(findings=(stale,)))
+    (chain,) = watch.situation.chains
+    assert (watch.situation.state.name, chain.is_warning) == ("running", True)
+    with pytest.raises(ValueError, match="cannot be healthy"):
+        replace(watch.situation, chains=(replace(chain, is_warning=False),))
+
+
+def test_our_own_run_is_one_entry_and_what_it_leaves_broken_is_news():
+    broken = image_gone()
+    east = broken.clusters[0]
+    lease = {
+        "metadata": {"name": "bevel-tui-besu-two-clusters", "namespace": "bevel-tui"},
+        "spec": {"holderIdentity": "me", "renewTime": format_time(east.now)},
+    }
+    releases = tuple(replace(one, status="pending-upgrade", modified=east.now - 1000) for one in east.releases)
+    watch = WatchedHistory(healthy())
+    running = change_east(broken, objects={**east.objects, "Lease": (lease,)}, releases=releases)
+    assert watch.play(running) == [("running", "A bevel-tui run is changing the network.")]
+    assert [state for state, _ in watch.play(broken)] == ["error", "failed", "warning"]
+
+
+def test_a_pod_that_our_repair_replaces_only_changes_the_state():
+    entries = WatchedHistory(healthy()).play(image_gone(), repairing=("east", "supplychain-bes"))
+    assert [state for state, _ in entries] == ["warning"]
+
+
+def test_a_new_revision_is_not_as_old_as_the_label_that_it_inherits():
+    assert read_modified_time({"modifiedAt": "1000", "createdAt": "2020"}) == 2020
+
+
+def test_a_manual_change_is_listed_once_at_its_own_time():
+    change = ChangedObject(
+        "NetworkPolicy", "supplychain-bes", "deny", "", 0, (CREATED,), "kubectl", format_time(START - 90)
+    )
+    snapshot = change_east(healthy(), changed=(change,))
+    (entry,) = WatchedHistory(snapshot, snapshot).history.entries
+    assert entry.text == "NetworkPolicy supplychain-bes/deny was created with kubectl."
+    assert entry.time == pytest.approx(START - 90, abs=3)
+
+
+def test_a_restart_is_news():
+    objects = healthy().clusters[0].objects
+    pods = copy.deepcopy(objects["Pod"])
+    next(pod for pod in pods if pod["metadata"]["name"] == POD)["status"]["containerStatuses"][0]["restartCount"] = 1
+    entries = WatchedHistory(healthy()).play(change_east(healthy(), objects={**objects, "Pod": pods}))
+    assert entries == [("warning", "supplychain/member-supplychain-1 restarted (1 in total).")]

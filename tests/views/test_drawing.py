@@ -15,6 +15,7 @@ from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.next_steps import after
 from bevel_tui.views.overview import overview
 from bevel_tui.views.report import facts, page
+from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
@@ -137,8 +138,10 @@ def test_the_report_has_the_drawing_and_the_table() -> None:
 def test_only_the_node_with_the_fault_is_marked() -> None:
     snapshot = image_gone()
     diagnosis = api.diagnose(snapshot)
-    east, west = describe_snapshot(snapshot, overview(snapshot, diagnosis), diagnosis).clusters
-    assert east.organizations[0].nodes == (*[DrawnNode("validator", "affected")] * 4, DrawnNode("member", "failed"))
+    east, west = describe_snapshot(
+        snapshot, overview(snapshot, diagnosis), evaluate_situations(snapshot, diagnosis)
+    ).clusters
+    assert east.organizations[0].nodes == (*[DrawnNode("validator", "ok")] * 4, DrawnNode("member", "cause"))
     assert (east.state, west.state) == ("failed", "ok")
 
 

@@ -14,9 +14,9 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot_file import from_tree, load
 from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.views.deployment.run_drawing import describe_reachability, describe_run
-from bevel_tui.views.drawing import AFFECTED, draw
+from bevel_tui.views.drawing import AFFECTED, CONNECTED, draw
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import strip_styles
+from bevel_tui.views.state_labels import CAUSE, SUSPECT, strip_styles
 from bevel_tui.views.text_width import Canvas
 from tests.diagnosis.record import comparable
 from tests.remedies.cases import CASES
@@ -47,7 +47,7 @@ NAMESPACE, WORKLOAD = "carrier-bes", "besu-node-member-carrier-1"
     ],
 )
 def test_real_faults_are_red_where_they_were_made(name, marks):
-    assert list_marks(draw_snapshot(load(DIAGNOSIS / "real" / f"{name}.json.gz")), ["failed"]) == marks
+    assert list_marks(draw_snapshot(load(DIAGNOSIS / "real" / f"{name}.json.gz")), [CAUSE]) == marks
 
 
 @cache
@@ -83,7 +83,8 @@ LATENT = {"cordoned", "no-storage-class", "service-selector"}
 )
 def test_faults_of_the_sandbox_are_marked_where_they_strike(fault):
     place = "west" if fault.scope == "cluster" else CASES[fault.name].get("marks", "carrier/member#1")
-    assert list_marks(draw_snapshot(strike_west(fault))) == [place]
+    drawing = draw_snapshot(strike_west(fault))
+    assert (list_marks(drawing, [CAUSE]) or list_marks(drawing)) == [place]
 
 
 def read_recording(name, namespace):
@@ -114,7 +115,7 @@ def list_root_causes(snapshot):
     return [(finding.code, finding.cluster) for finding in diagnose(snapshot).findings if not finding.caused_by]
 
 
-def test_cordoned_machines_mark_their_cluster_and_not_the_pending_pod():
+def test_cordoned_machines_mark_their_cluster_as_the_cause_and_the_pending_pod_as_failed():
     recorded = read_recording("no-cpu", "no-cpu")
     (pod,) = recorded["Pod"]
     pod["status"]["conditions"][0]["message"] = "0/3 nodes are available: 3 node(s) were unschedulable."
@@ -123,7 +124,8 @@ def test_cordoned_machines_mark_their_cluster_and_not_the_pending_pod():
     cordoned = [{**own, "spec": other["spec"]} for own, other in zip(west.objects["Node"], machines, strict=True)]
     snapshot = replace_in_west(recorded, "Pod", "StatefulSet", "EndpointSlice", Node=cordoned)
     assert list_root_causes(snapshot) == [("NODE-CORDONED", "west")]
-    assert list_marks(draw_snapshot(snapshot)) == ["west"]
+    assert list_marks(draw_snapshot(snapshot), [SUSPECT]) == ["west"]
+    assert list_marks(draw_snapshot(snapshot), ["failed"]) == ["carrier/member#1"]
 
 
 def test_a_missing_storage_class_marks_the_organization_whose_claim_is_pending():
@@ -133,7 +135,7 @@ def test_a_missing_storage_class_marks_the_organization_whose_claim_is_pending()
     without_default = [one for one in west.objects["StorageClass"] if one["metadata"]["name"] != "standard"]
     snapshot = replace_in_west(recorded, *kinds, StorageClass=without_default)
     assert list_root_causes(snapshot) == [("PVC-NOSC", "west")]
-    assert list_marks(draw_snapshot(snapshot)) == ["carrier"]  # as for every claim, see volume-lost
+    assert list_marks(draw_snapshot(snapshot), [CAUSE]) == ["carrier"]  # as for every claim, see volume-lost
 
 
 def test_a_wrong_selector_marks_the_node_whose_service_has_no_backends():
@@ -150,7 +152,7 @@ def test_a_lost_quorum_is_red_at_the_stopped_nodes_only():
 
 def test_a_wrong_name_is_shown_on_a_small_terminal_and_removes_the_tick_of_its_link():
     drawing = draw_snapshot(load(DIAGNOSIS / "real" / "besu-lame-delegation.json.gz"))
-    assert drawing.links == {("west", "east"): AFFECTED, ("east", "west"): "ok"}
+    assert drawing.links == {("west", "east"): AFFECTED, ("east", "west"): CONNECTED}
     assert "✗ DNS east.example.test" in strip_styles(draw(drawing, Canvas(78, 3)).lines[-1])
 
 

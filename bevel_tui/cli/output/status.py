@@ -91,7 +91,7 @@ def _print_network(
     if not state.has_nodes:
         return
     print_ledger_line(printer, list_ledger_lines(snapshot))
-    _print_causes(printer, diagnosis)
+    _print_causes(printer, diagnosis, "Warning" if state.name == "running" else "Cause")
     _print_changes(printer, snapshot, diagnosis)
     losses = list_node_losses(snapshot, network)
     if losses:
@@ -114,14 +114,14 @@ def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState
     printer.line("Network ", (network.name, "bold"), f" ({kind})" if kind else "", "  ", word, f" {sentence}".rstrip())
 
 
-def _print_causes(printer: TextStream, diagnosis: Diagnosis) -> None:
+def _print_causes(printer: TextStream, diagnosis: Diagnosis, label: str = "Cause") -> None:
     """Print the first root cause on one line, so that an error state never appears without an explanation."""
     groups = group_by_cause(diagnosis.roots)
     if groups:
         first = groups[0][0]
         sign = printer.sign(first.severity)
         more = f" ({plural(len(groups) - 1, 'more problem')})" if groups[1:] else ""
-        printer.line(("Cause", "bold"), "   ", sign, f"{split_cause(first)[0]}{more}", hang=10)
+        printer.line((label, "bold"), " " * (8 - len(label)), sign, f"{split_cause(first)[0]}{more}", hang=10)
 
 
 def _print_changes(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis) -> None:

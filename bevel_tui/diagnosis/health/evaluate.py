@@ -187,7 +187,8 @@ def _evaluate_services(
     organizations = {name: _evaluate_organization(evaluator, services, own, links) for name, own in entries.items()}
     for name, own in entries.items():
         organizations[name] = min(organizations[name], _evaluate_ledger_checks(snapshot, own), key=rank_availability)
-    health = replace(health, organizations=organizations)
+    quorums = () if health.is_joined else tuple(evaluator.count_quorum(*pair) for pair in services)
+    health = replace(health, organizations=organizations, quorums=quorums)
     failures = [(service, verdict) for service, verdict in services if verdict.answer == "no"]
     if failures:
         return _add_stopped_services(health, failures, evaluator)

@@ -14,6 +14,7 @@ from operator import itemgetter
 from typing import Literal
 
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.reachability.trace.elimination import ConnectionFault
 from bevel_tui.records.checks import CheckResult
@@ -126,6 +127,16 @@ class Availability:
 
 
 @dataclass(frozen=True, slots=True)
+class QuorumCount:
+    """The nodes that count towards a service's quorum (`working`) or might (`possible`), and whether the service works."""
+
+    service: Service
+    answer: Answer
+    working: frozenset[LedgerNode]
+    possible: frozenset[LedgerNode]
+
+
+@dataclass(frozen=True, slots=True)
 class Health:
     """Whether a ledger accepts transactions, and what is wrong with it.
 
@@ -177,6 +188,7 @@ class Health:
     is_changing: bool = False
     #: the chain belongs to partners and no transaction was sent, so the answer is whether our nodes follow it
     is_joined: bool = False
+    quorums: tuple[QuorumCount, ...] = field(default=(), repr=False)
 
     @property
     def sentence(self) -> str:

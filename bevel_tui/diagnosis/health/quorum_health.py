@@ -19,6 +19,7 @@ from bevel_tui.diagnosis.health.model import (
     Availability,
     Health,
     Partners,
+    QuorumCount,
     describe_failures,
     join_node_names,
     rank_availability,
@@ -101,6 +102,17 @@ class ServiceEvaluator:
             partners = join_names(service.partners, most=3)
             return Availability("unknown", f"{service.name} depends on {partners}, whose peers bevel-tui cannot check")
         return verdict
+
+    def count_quorum(self, service: Service, verdict: Availability) -> QuorumCount:
+        """Count the nodes behind a service's `verdict`. If the clusters are apart, count on the strongest side."""
+        states = self.list_states(service)
+        sides = (self._list_reachable(state.cluster) & self._list_possible(service) for state in states)
+        possible = max(sides, key=service.quorum.count_met, default=set())
+        working = {state.node for state in states if state.is_working and state.node in possible}
+        working -= self._list_disabled(service, is_unconfirmed=True).keys()
+        if self._has_unready_quorum(service):
+            possible |= {state.node for state in states if state.is_only_unready}
+        return QuorumCount(service, verdict.answer, frozenset(working), frozenset(possible))
 
     def _list_possible(self, service: Service) -> set[LedgerNode]:
         return self._possible - self._list_disabled(service).keys()

@@ -61,7 +61,8 @@ def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
         cause = f"All {len(nodes)} Kubernetes nodes in cluster {snapshot.cluster} are cordoned."
         remedy = load_advice("uncordon")
         command = kubectl(None, "get nodes")
-        yield locate_cluster(snapshot.cluster).report("NODE-CORDONED", cause, remedy, command=command)
+        facts = Facts(owner_command=kubectl(None, f"uncordon {' '.join(node.name for node in nodes)}"))
+        yield locate_cluster(snapshot.cluster).report("NODE-CORDONED", cause, remedy, command=command, facts=facts)
 
 
 def _is_node_problem(snapshot: ClusterSnapshot, condition: ObjectCondition) -> bool:

@@ -26,6 +26,7 @@ from bevel_tui.records.objects import (
     Object,
     Pod,
 )
+from bevel_tui.records.release_revision import read_modified_time
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, ReleaseState, VaultHealth, VaultState
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_or_stop
@@ -57,13 +58,12 @@ def list_revisions(objects: Iterable[Object], descriptions: Mapping[str, str]) -
     for record in map(KubeObject, objects):
         labels = record.labels
         if record.name.startswith(SECRET_PREFIX) and labels.get("owner") == "helm" and "name" in labels:
-            stamp = str(labels.get("modifiedAt") or labels.get("createdAt"))
             yield ReleaseState(
                 str(record.namespace),
                 labels["name"],
                 revision=int(labels.get("version") or 0),
                 status=labels.get("status") or "unknown",
-                modified=float(stamp) if stamp.isdigit() else None,
+                modified=read_modified_time(labels),
                 network=labels.get(NETWORK),
                 description=descriptions.get(f"{record.namespace}/{record.name}", ""),
                 revisions=read_stored_revisions(labels),

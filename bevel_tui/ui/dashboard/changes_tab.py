@@ -13,7 +13,7 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.table import Table, plain_cell, state_cell
 from bevel_tui.views.dashboard.changes import ChangeEntry
 from bevel_tui.views.state_labels import clean
-from bevel_tui.views.time_formats import time_of_day
+from bevel_tui.views.time_formats import format_moment
 
 
 class ChangesTab(Vertical):
@@ -37,9 +37,10 @@ class ChangesTab(Vertical):
         self._entries = {}
         rows = []
         table = self.query_one(Table)
-        for number, entry in enumerate(self._source.timeline):
+        now = self._source.now
+        for number, entry in enumerate(reversed(self._source.list_history())):
             self._entries[str(number)] = entry
-            time = plain_cell(time_of_day(entry.time, None), "dim")
+            time = plain_cell(format_moment(entry.time, now), "dim")
             cells = (time, plain_cell(entry.about.cluster), state_cell(entry.state), plain_cell(entry.text))
             rows.append((str(number), cells))
         table.set_columns(("Time", "Cluster", "State", "Change"))

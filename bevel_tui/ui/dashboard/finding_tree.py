@@ -30,15 +30,6 @@ class Findings(Outline[Finding]):
     BINDINGS: ClassVar[list[BindingType]] = [OPEN]
 
     _shown: object = None
-    _groups: Sequence[Sequence[Finding]] = ()
-
-    @property
-    def selected_group(self) -> Sequence[Finding]:
-        """All findings in the row under the cursor."""
-        if self.selected is None or self.cursor_node is None:
-            return ()
-        groups = self._groups if self.cursor_node.parent is self.root else ()
-        return next((group for group in groups if group[0].id == self.selected.id), [self.selected])
 
     @property
     def selected(self) -> Finding | None:
@@ -52,8 +43,8 @@ class Findings(Outline[Finding]):
         if (shown_findings, room) == self._shown:
             return
         self._shown = (shown_findings, room)
-        self._groups = group_by_cause([root for root in diagnosis.roots if among is None or root.id in among])
-        self.fill(_make_branches(diagnosis, self._groups, room))
+        groups = group_by_cause([root for root in diagnosis.roots if among is None or root.id in among])
+        self.fill(_make_branches(diagnosis, groups, room))
         self.call_after_refresh(self.on_tree_node_highlighted)
 
     def on_tree_node_highlighted(self) -> None:

@@ -5,7 +5,7 @@ The screen lays out these widgets and routes each key to the current selection. 
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Set
 from dataclasses import replace
 from functools import partial
 from typing import ClassVar, NamedTuple
@@ -16,7 +16,6 @@ from textual.binding import Binding, BindingType
 from textual.widget import Widget
 from textual.widgets import Input
 
-from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard import jump_targets
@@ -25,17 +24,16 @@ from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, subject_of
 from bevel_tui.ui.dashboard.changes_tab import ChangesTab
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
-from bevel_tui.ui.dashboard.finding_tree import Findings
-from bevel_tui.ui.dashboard.findings_tab import FindingsTab
+from bevel_tui.ui.dashboard.incident_tab import IncidentTab
 from bevel_tui.ui.dashboard.network_screen import NETWORK_KEYS, NetworkScreen
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.overview_tabs import PLACE_KEYS, TABS, OverviewTabs
 from bevel_tui.ui.dashboard.place_panel import PlacePanel
+from bevel_tui.ui.dashboard.pulse_panel import PulsePanel
 from bevel_tui.ui.dashboard.snapshot_source import Retry, SnapshotSource
 from bevel_tui.ui.dashboard.watched_reachability import WatchedReachability
-from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.network_keys import list_verb_keys
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
@@ -51,7 +49,11 @@ from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.open_items import draw_open_line
 from bevel_tui.views.overview import ClusterRow, OrganizationRow
+from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
+
+#: Seconds after a key or a click in which the tab does not change by itself
+_BUSY_SECONDS = 10.0
 
 
 class _Selection(NamedTuple):
@@ -73,8 +75,8 @@ def _select_change(change: ChangeEntry) -> _Selection:
     about = change.about
     if isinstance(about, Finding):
         return _Selection(about, subject_of(about))
-    if isinstance(about, CheckResult):
-        return _Selection(ScreenSubject(about.cluster, "Host", None, about.target), None, (change.text,))
+    if not about.cluster:
+        return _Selection()
     return _Selection(about, about, (about.name, change.text))
 
 
@@ -99,10 +101,14 @@ class DashboardScreen(NetworkScreen):
         source.retry = retry
         #: The state that determines the footer keys, stored to detect when they need a refresh
         self._footer_state: object = None
+        self._notes: list[Line] = []
+        self._incidents: Set[object] = set()
+        self._busy_until = 0.0
 
     def body(self) -> ComposeResult:
         yield Lines(id="ledgers", can_focus=False)
         yield NetworkMap()
+        yield PulsePanel(self.source)
         yield OverviewTabs(self.source)
 
     @property
@@ -112,69 +118,106 @@ class DashboardScreen(NetworkScreen):
     def on_mount(self) -> None:
         self.watch(self, "focused", self._follow_focus)
         self.run_worker(self.source.run(), name="source", group="source")
-        self.run_worker(self.source.follow_usage(), name="usage", group="source")
 
     def redraw(self) -> None:
-        """Draw the latest snapshot, or show the error in the Findings tab if the dashboard could not start."""
+        """Draw the latest snapshot, or show the error in the Incident tab if the dashboard could not start."""
         if self.source.problem is not None and self.source.snapshot is None:
-            self.query_one(FindingsTab).draw()
+            self.query_one(IncidentTab).draw()
         super().redraw()
         self._tabs.draw_footnote()
-        if self.is_current:
-            self._tabs.draw_new_usage()
+        if self.is_current and any(situation.onset for situation in self.source.situations.values()):
+            self._draw_headlines()
+            self._select_tab()
 
     # ------------------------------------------------------------ drawing
 
     def draw(self, snapshot: Snapshot) -> None:
-        has_findings = bool(self.source.diagnosis.findings)
         self._draw_network(snapshot)
+        self._select_tab()
         self._tabs.draw(snapshot)
-        nodes = list(self.query_one(NodesTab).rows.values())
-        self._show_states(snapshot, nodes)
-        if self._footer_state != (has_findings, self.source.states):
-            self._footer_state = (has_findings, self.source.states)
+        self.query_one(PulsePanel).draw()
+        self._notes = self._draw_notes(snapshot)
+        self._draw_headlines()
+        footer_state = ([chain.key for _, chain in self.source.list_chains()], self.source.states)
+        if self._footer_state != footer_state:
+            self._footer_state = footer_state
             self.refresh_bindings()
-        wanted = "nodes" if nodes and not has_findings else "findings"
-        self._tabs.auto_select_tab(wanted, takes_focus=not isinstance(self.focused, NetworkMap | Input))
+
+    def _select_tab(self) -> None:
+        """Open the Incident tab for a new incident or outage, as soon as the user is not busy elsewhere."""
+        situations = self.source.situations.values()
+        incidents = {(one.network, one.onset, len(one.outages)) for one in situations if one.onset}
+        if incidents - self._incidents:
+            self._tabs.forget_choice()
+        self._incidents = incidents
+        has_nodes = any(one.nodes and one.state.has_nodes for one in situations)
+        wanted = "nodes" if has_nodes and not self.source.has_incident else "findings"
+        is_elsewhere = isinstance(self.focused, NetworkMap | Input)
+        is_busy = is_elsewhere or self.source.clock() < self._busy_until
+        if is_busy and self._tabs.current != "findings":
+            wanted = self._tabs.current
+        self._tabs.auto_select_tab(wanted, takes_focus=not is_elsewhere)
+
+    @on(events.Key)
+    @on(events.MouseDown)
+    def _note_activity(self) -> None:
+        self._busy_until = self.source.clock() + _BUSY_SECONDS
 
     def _draw_network(self, snapshot: Snapshot) -> None:
         height = self.app.size.height
-        low_room = 3 if self.source.diagnosis.findings else 5  # leave more room for the cause and fix
-        drawing = describe_snapshot(snapshot, self.source.overview, self.source.diagnosis)
+        drawing = describe_snapshot(snapshot, self.source.overview, self.source.situations)
+        room = 5 if height < 30 else height * 3 // 10
+        if self.source.has_incident:  # leave more room for the cause and fix
+            needs_caption = len(drawing.clusters) > 2 and bool(drawing.broken_links)
+            room = (3 if height < 30 else height // 4) + needs_caption
         network_map = self.query_one(NetworkMap)
         network_map.display = self.source.has_nodes or not self.source.states or self._tabs.is_showing_place
         network_map.selectable = list(index_places(self.source.overview))
-        network_map.show_drawing(drawing, low_room if height < 30 else height * 3 // 10)
+        network_map.show_drawing(drawing, room)
 
     def on_resize(self) -> None:
         if self.source.snapshot is not None:
             self.call_after_refresh(self.draw, self.source.snapshot)
 
-    def _show_states(self, snapshot: Snapshot, nodes: list[NodeRow]) -> None:
-        canvas = Canvas(self.app.size.width - 2)
+    def _draw_headlines(self) -> None:
+        width, height = self.app.size
+        is_cramped = height < 30 and self.source.has_incident and self._tabs.current == "findings"
+        canvas = Canvas(width - 2, 2 if is_cramped else 4)
+        lines = draw_states(
+            self.source.situations,
+            self.source.now,
+            canvas,
+            menu_key=self.get_key_label("menu"),
+            has_reasons=not is_cramped,
+        )
+        lines += self._notes[: 1 if is_cramped else None]
         box = self.query_one("#ledgers", Lines)
-        lines = draw_states(self.source.states, nodes, canvas, menu_key=self.get_key_label("menu"))
+        box.styles.height = min(len(lines), height // 3)
+        box.show(lines)
+
+    def _draw_notes(self, snapshot: Snapshot) -> list[Line]:
+        canvas = Canvas(self.app.size.width - 2)
+        lines = []
         if self.source.repair_outcome is not None:
             lines.append(draw_outcome(self.source.repair_outcome, canvas))
         lines += draw_notes(snapshot, self.source.diagnosis, canvas) if self.source.has_nodes else []
         name = self.get_selected_network_name()
         label = name if len(self.source.states) > 1 else ""
         lines += draw_open_line(self.source.list_open_items(name), list_verb_keys(self), canvas, label)
-        box.styles.height = min(len(lines), self.app.size.height // 3)
-        box.show(lines)
+        return lines
 
     @on(events.ScreenSuspend)
     @on(events.ScreenResume)
     def _follow_visible_log(self) -> None:
-        for nodes in self.query(NodesTab):
-            nodes.follow_log()
+        for tabs in self.query(OverviewTabs):
+            tabs.follow_logs()
 
     # ------------------------------------------------------------ tabs
 
     def action_tab(self, name: str) -> None:
         """Go to a tab, the map (``places``) or the reachability screen (``checks``).
 
-        Once the user has chosen a tab, it no longer changes automatically as findings come and go.
+        Once the user has chosen a tab, only a new incident changes it.
         """
         if name == "checks":
             if not isinstance(self.app.screen, WatchedReachability):
@@ -184,10 +227,12 @@ class DashboardScreen(NetworkScreen):
             self.set_focus(self.query_one(NetworkMap))
         else:
             self._tabs.choose_tab(name)
+            self._draw_headlines()
 
     def follow_findings(self) -> None:
         """Switch tabs automatically again as findings come and go, even if the user has chosen a tab."""
         self._tabs.forget_choice()
+        self._busy_until = 0.0
         self.set_focus(None)
 
     def action_back(self) -> None:
@@ -227,9 +272,11 @@ class DashboardScreen(NetworkScreen):
             change = self.query_one(ChangesTab).selected
             if change is not None:
                 return _select_change(change)
-        finding = self.query_one(Findings).selected if self.source.diagnosis.findings else None
-        if tab == "findings" and finding is not None:
-            return _Selection(finding, subject_of(finding))
+        row = self.query_one(IncidentTab).selected
+        if tab == "findings" and row is not None:
+            root = next(iter(row.chain.roots), None)
+            command = row.chain.fix.command
+            return _Selection(root, row.subject, (command,) if root and command not in ("", root.command) else ())
         return _Selection()
 
     def selected_finding(self) -> Finding | None:
@@ -239,6 +286,9 @@ class DashboardScreen(NetworkScreen):
 
     def get_selected_network_name(self) -> str:
         """Return the name of the selected row's network, falling back to the first network."""
+        incident = self.query_one(IncidentTab)
+        if incident.has_focus_within and incident.selected and incident.selected.situation:
+            return incident.selected.situation.network
         row = self._find_selected_row()
         if isinstance(row, ClusterRow) and row.organizations:
             row = row.organizations[0]
@@ -273,19 +323,22 @@ class DashboardScreen(NetworkScreen):
     def on_data_table_row_selected(self) -> None:
         """Open the details of the selected row. For an unhealthy node, open the finding that explains the problem."""
         target, subject, _ = self._read_selection()
-        change = self.query_one(ChangesTab).selected if self._tabs.current == "timeline" else None
         if isinstance(target, Finding):
             self.app.push_screen(FindingScreen(self.source, target))
-        elif change is not None and isinstance(change.about, CheckResult):
-            self.app.push_screen(CheckScreen(change.about))
         elif subject is not None and subject.kind not in OBJECTS:
             self._open_place(index_places(self.source.overview).get(DrawingPart(subject.cluster)), subject.namespace)
-        else:
+        elif subject is not None:
             self.action_inspect("events")
 
-    def on_tree_node_selected(self, event: Findings.NodeSelected) -> None:  # type: ignore[type-arg]
-        if event.node.data is not None:
-            self.app.push_screen(FindingScreen(self.source, event.node.data))
+    def on_incident_story_link_opened(self) -> None:
+        """Open the selected link's finding or object. A link that has neither leads to its cause."""
+        row = self.query_one(IncidentTab).selected
+        if row is None:
+            return
+        if row.link.finding is None and row.subject is not None:
+            self.action_inspect("events")
+        elif row.chain.roots:
+            self.app.push_screen(FindingScreen(self.source, row.link.finding or row.chain.roots[0]))
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Enable the row actions only while a row is selected, and hide the log keys for ledgers and clusters."""
@@ -302,14 +355,11 @@ class DashboardScreen(NetworkScreen):
             return subject is not None and subject.kind in OBJECTS
         return target is not None and super().check_action(action, parameters)
 
-    def on_tree_node_highlighted(self) -> None:
-        """Refresh the footer, because the available keys depend on the highlighted finding's object."""
-        self.refresh_bindings()
-
     def action_act(self) -> None:
         """Choose an action for the selected row. For a cluster or an organization, show the network's actions."""
         target = self._read_selection().target
-        group = self.query_one(Findings).selected_group if target and self._tabs.current == "findings" else ()
+        row = self.query_one(IncidentTab).selected
+        group = row.chain.roots if row and target and self._tabs.current == "findings" else ()
         fixes = list_common_fixes(self.source, group) if group and not find_managed_verb(group[0]) else []
         if len(fixes) > 1:
             confirm_fixes(self, self.source, fixes, group)

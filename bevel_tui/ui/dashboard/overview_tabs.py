@@ -1,6 +1,6 @@
 """The tabs on the dashboard's main screen, with badges in their titles and the age of the checks below them.
 
-Until the user chooses a tab, the screen shows Findings if there are any, and Nodes otherwise.
+Until the user chooses a tab, the screen shows Incident while there is one, and Nodes otherwise.
 """
 
 from __future__ import annotations
@@ -15,25 +15,25 @@ from textual.widgets import ContentSwitcher
 from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.changes_tab import ChangesTab
-from bevel_tui.ui.dashboard.findings_tab import FindingsTab
+from bevel_tui.ui.dashboard.incident_tab import IncidentTab
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.place_panel import PlacePanel
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.textual_internals import get_mapped_key
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
-from bevel_tui.views.finding_groups import group_by_cause
-from bevel_tui.views.state_labels import glyph
+from bevel_tui.views.situation.model import CausalChain
+from bevel_tui.views.state_labels import glyph, plural
 from bevel_tui.views.time_formats import duration
 
 #: Tab titles by widget ID
 TABS = {
-    "findings": "Findings",
+    "findings": "Incident",
     "nodes": "Nodes",
     "timeline": "Changes",
 }
 #: The keys that go to a tab, the reachability screen or the map
 PLACE_KEYS = (
-    Binding("1", "tab('findings')", "Findings", id="dashboard.findings", show=False, tooltip="Findings: causes and fixes"),
+    Binding("1", "tab('findings')", "Incident", id="dashboard.findings", show=False, tooltip="Incident: cause, evidence and fix"),
     Binding("2", "tab('checks')", "Reachability", id="dashboard.tab-checks", show=False, tooltip="Reachability: which hostnames respond"),
     Binding("3", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Nodes: state, block and log"),
     Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False, tooltip="Changes during this session"),
@@ -45,6 +45,14 @@ PLACE_KEYS = (
 def _format_age(seconds: float) -> str:
     """Round down to a multiple of 10 seconds, because each change to the text repaints the whole panel."""
     return "just now" if seconds < 10 else f"{duration(seconds // 10 * 10)} ago"
+
+
+def _count_chains(chains: list[CausalChain]) -> str:
+    causes = [chain for chain in chains if not chain.is_warning]
+    if not causes:
+        return f" ({plural(len(chains), 'warning')})" if chains else ""
+    count = f" ({len(causes)} causes)" if len(causes) > 1 else ""
+    return f"{count} {glyph(causes[0].links[0].state)}"
 
 
 def describe_check_ages(source: SnapshotSource) -> str:
@@ -65,7 +73,6 @@ class OverviewTabs(TabbedBox):
         self.current = "findings"
         self._is_chosen = False
         self._titles_by_tab = dict(TABS)
-        self._usage_seen = 0
         self._has_failed_checks = False
         self._footnote: tuple[object, ...] = ()
         #: Whether the details of the map's selection cover the current tab
@@ -73,7 +80,7 @@ class OverviewTabs(TabbedBox):
 
     def compose(self) -> ComposeResult:
         with ContentSwitcher(id="tabs", initial=self.current):
-            yield FindingsTab(self._source)
+            yield IncidentTab(self._source)
             yield ChangesTab(self._source)
             yield NodesTab(self._source)
         yield PlacePanel(self._source)
@@ -82,14 +89,13 @@ class OverviewTabs(TabbedBox):
         self._draw_titles()
 
     def draw(self, snapshot: Snapshot) -> None:
-        self.query_one(FindingsTab).draw()
+        self.query_one(IncidentTab).draw()
         self.query_one(PlacePanel).draw()
         self.query_one(NodesTab).draw()
         self.query_one(ChangesTab).draw()
-        causes = len(group_by_cause(self._source.diagnosis.roots))
         has_failed = any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks)
         titles = self._titles_by_tab = dict(TABS)
-        titles["findings"] += f" ({causes})" if causes else ""
+        titles["findings"] += _count_chains([chain for _, chain in self._source.list_chains()])
         self._has_failed_checks = has_failed and self._source.has_nodes
         self._draw_titles()
 
@@ -109,11 +115,10 @@ class OverviewTabs(TabbedBox):
         self._draw_titles()
         self.screen.refresh_bindings()
 
-    def draw_new_usage(self) -> None:
-        """Redraw the Nodes tab if new CPU and memory metrics have arrived since the last call."""
-        if self._usage_seen != self._source.usage_revision:
-            self._usage_seen = self._source.usage_revision
-            self.query_one(NodesTab).draw()
+    def follow_logs(self) -> None:
+        """Follow the log of the visible tab, and no other."""
+        self.query_one(NodesTab).follow_log()
+        self.query_one(IncidentTab).follow_log()
 
     def draw_footnote(self) -> None:
         """Show links to the map and the reachability screen, followed by the age of the checks."""
@@ -151,7 +156,7 @@ class OverviewTabs(TabbedBox):
     def _open_tab(self, name: str, *, takes_focus: bool) -> None:
         self.current = self.query_one("#tabs", ContentSwitcher).current = name
         self._draw_titles()
-        self.query_one(NodesTab).follow_log()
+        self.follow_logs()
         self.screen.refresh_bindings()
         if takes_focus:
             self.focus_tab()

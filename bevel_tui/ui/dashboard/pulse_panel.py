@@ -46,12 +46,16 @@ class PulsePanel(Lines):
         for key, facts in source.pulse.chains.items():
             state = source.states[key.network]
             if state.has_nodes and state.name != "stopped":
-                chains.append(ChainPulse(key, facts, source.pulse.get_history(key)))
+                chains.append(
+                    ChainPulse(
+                        key, facts, source.pulse.get_history(key), source.situations[key.network].outages, state.name
+                    )
+                )
         return chains
 
     def _choose_height(self) -> int:
         height = self.app.size.height
-        has_incident = any(state.name in ("down", "degraded") for state in self._source.states.values())
+        has_incident = self._source.has_incident
         if height < _MIN_TALL_HEIGHT:
             return 1 if has_incident else 3
         return 4 if has_incident else min(10, (height - 18) // 3)

@@ -7,7 +7,6 @@ times a second and only redraw when it has changed.
 from __future__ import annotations
 
 import asyncio
-from collections import deque
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import lru_cache
@@ -37,25 +36,23 @@ from bevel_tui.tasks import gather_all
 from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views import objects
-from bevel_tui.views.dashboard.changes import ChangeEntry, list_changes
+from bevel_tui.views.dashboard.changes import ChangeEntry, ChangeHistory
 from bevel_tui.views.dashboard.link_tests import LinkTests
-from bevel_tui.views.dashboard.pod_usage import UsageHistory
 from bevel_tui.views.dashboard.recorded_backups import list_backed_up
 from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, RepairOutcome, evaluate_repair, find_targets
 from bevel_tui.views.local_findings import adapt_findings, use_own_preset
-from bevel_tui.views.network_state import NetworkState, evaluate_networks, list_unfinished
+from bevel_tui.views.network_state import NetworkState, list_unfinished
 from bevel_tui.views.one_network import find_network_name, select_network
 from bevel_tui.views.overview import Overview, overview
+from bevel_tui.views.situation.chains import list_cluster_chains
+from bevel_tui.views.situation.evaluate import evaluate_situations
+from bevel_tui.views.situation.model import CausalChain, Situation
 
 if TYPE_CHECKING:
     from bevel_tui.operations.watch.watch import Watching
 
-#: The maximum number of changes to keep
-KEPT = 500
 #: How often screens poll for changes, in seconds
 REDRAW_PERIOD = 0.25
-#: Seconds between CPU and memory queries. metrics-server does not update them any more often.
-_USAGE_PERIOD = 15.0
 #: Maps each kind of action to the kind of object it applies to and its label
 ACTION_KINDS = {
     "restart-pod": ("Pod", "Restart the pod"),
@@ -128,27 +125,26 @@ class SnapshotSource:
         self.snapshot: Snapshot | None = None
         self.diagnosis = Diagnosis()
         self.overview = Overview()
-        self.states: dict[str, NetworkState] = {}
-        self.timeline: deque[ChangeEntry] = deque(maxlen=KEPT)
+        self.situations: dict[str, Situation] = {}
+        self._history = ChangeHistory()
+        #: The cluster and namespace of the repair that is running, or whose outcome is still open
+        self._repairing: tuple[str, str | None] | None = None
         #: Whether the latest repair worked, or None if there is no recent repair
         self.repair_outcome: RepairOutcome | None = None
         self._repair: AppliedRepair | None = None
         self._repair_expires = 0.0
         self.pulse = PulseFeed(clock, is_probing=is_probing)
-        self.usage = UsageHistory()
-        self.revision = self.usage_revision = 0
+        self.revision = 0
         self.problem: BevelError | None = None
         self.watch: Watching | None = None
         #: Results from the probe pods that the user started
         self.link_tests = LinkTests(clock)
         self._checked_at: float | None = None
         self._is_probing = is_probing
-        #: The networks that have existed at some point since the dashboard was opened
-        self._seen: set[str] = set()
-        self._has_snapshot = asyncio.Event()
+        self._received_at = clock()
         self._watch_context = watch
         self.kubeconfig = kubeconfig
-        self._clock = clock
+        self.clock = clock
 
     async def run(self) -> None:
         """Watch the clusters until cancelled. If the watch cannot start, store the error in `problem`."""
@@ -165,18 +161,6 @@ class SnapshotSource:
         except BevelError as error:
             self.problem = error
             self.revision += 1
-
-    async def follow_usage(self) -> None:
-        """Poll CPU and memory usage until cancelled, because the metrics API does not support watches."""
-        await self._has_snapshot.wait()
-        while self.watch is not None:
-            places = [row.place for cluster in self.overview.clusters for row in cluster.organizations]
-            keys = [(place.cluster, name) for place in places if place.organization for name in place.namespaces]
-            responses = await gather_all(self.watch.read_pod_metrics(*key) for key in keys)
-            for key, pod_metrics in zip(keys, responses, strict=True):
-                self.usage.record(*key, pod_metrics)
-            self.usage_revision += any(responses)
-            await asyncio.sleep(_USAGE_PERIOD)
 
     def add_checks(self, results: Sequence[CheckResult]) -> None:
         """Show the results from probe pods until they expire or newer results replace them."""
@@ -202,19 +186,48 @@ class SnapshotSource:
         return any(network.name == preset.name and has_edits(preset, network) for network in networks)
 
     def _store_snapshot(self, snapshot: Snapshot, diagnosis: Diagnosis) -> None:
-        if self.snapshot is not None:
-            self.timeline.extend(list_changes(self.snapshot, snapshot, self.diagnosis, diagnosis))
+        if self.snapshot is None or snapshot.taken != self.snapshot.taken:
+            self._received_at = self.clock()
         if snapshot.checks and (self.snapshot is None or snapshot.checks != self.snapshot.checks):
-            self._checked_at = self._clock()
+            self._checked_at = self.clock()
         self.snapshot = snapshot
         self.diagnosis = diagnosis
         self.pulse.add_snapshot(snapshot)
-        self.states = evaluate_networks(snapshot, diagnosis, is_asking=self._is_probing, seen=self._seen)
+        self.situations = evaluate_situations(snapshot, diagnosis, self.situations, is_asking=self._is_probing)
         self.overview = overview(snapshot, diagnosis, unfinished=list_unfinished(self.states))
-        self._seen.update(name for name, state in self.states.items() if state.name != "absent")
+        self._history.record(snapshot, self.situations, self._repairing)
         self._update_repair_outcome()
         self.revision += 1
-        self._has_snapshot.set()
+
+    @property
+    def states(self) -> dict[str, NetworkState]:
+        """The state of each network, by name."""
+        return {name: situation.state for name, situation in self.situations.items()}
+
+    @property
+    def now(self) -> float:
+        """The time on the snapshots' clock. It only runs on between snapshots if the nodes are being queried."""
+        if self.snapshot is None:
+            return self.clock()
+        return self.snapshot.taken + (self.clock() - self._received_at if self._is_probing else 0.0)
+
+    @property
+    def has_incident(self) -> bool:
+        """Whether any network has an open incident, or anything other than mere warnings to explain."""
+        return any(one.onset or one.causes for one in self.situations.values())
+
+    def list_chains(self) -> list[tuple[Situation | None, CausalChain]]:
+        """Return each chain with its network's situation: outages first, then other causes, then warnings."""
+        if self.snapshot is not None and not self.situations:
+            return [(None, chain) for chain in list_cluster_chains(self.snapshot, self.diagnosis)]
+        situations = sorted(self.situations.values(), key=lambda one: one.state.name != "down")
+        causes = [(one, chain) for one in situations for chain in one.causes]
+        warnings = {chain.key: (one, chain) for one in situations for chain in one.chains if chain.is_warning}
+        return [*causes, *warnings.values()]
+
+    def list_history(self) -> list[ChangeEntry]:
+        """Return the changes, newest first."""
+        return sorted(self._history.entries, key=lambda entry: entry.time)[::-1]
 
     def describe_repair(self, actions: Sequence[Action], subjects: Sequence[Subject]) -> AppliedRepair:
         """Record the problems before a repair starts. `subjects` are the findings or objects that it is meant for."""
@@ -255,9 +268,11 @@ class SnapshotSource:
                 self._repair.cluster, "Ledger", self._repair.namespace, self._repair.subject
             )
             if outcome.state != "waiting":
-                self.timeline.append(ChangeEntry(subject, outcome.state, outcome.sentence, now))
+                self._history.entries.append(ChangeEntry(subject, outcome.state, outcome.sentence, now))
         elif now > self._repair_expires:
             self._repair = self.repair_outcome = None
+        is_open = outcome.state == "waiting"
+        self._repairing = (self._repair.cluster, self._repair.namespace) if self._repair and is_open else None
 
     @property
     def has_nodes(self) -> bool:
@@ -270,7 +285,7 @@ class SnapshotSource:
 
         Only check results go stale, because the watch keeps the Kubernetes objects up to date.
         """
-        return None if self._checked_at is None else self._clock() - self._checked_at
+        return None if self._checked_at is None else self.clock() - self._checked_at
 
     def network(self, name: str) -> Network | None:
         """Return the network with this name, as read from its clusters or from a preset."""
@@ -315,6 +330,8 @@ class SnapshotSource:
 
     async def act(self, action: Action) -> ActionDone:
         """Perform a confirmed action. Cluster errors are returned in the result instead of being raised."""
+        if action.kind != "rerun-checks":
+            self._repairing = (action.cluster, action.namespace)
         try:
             if action.kind == "rerun-checks" and self.watch is not None and not self.readonly:
                 await self.watch.probe(action.network)
@@ -326,6 +343,6 @@ class SnapshotSource:
         kind, name = ACTION_KINDS[action.kind]
         subject = objects.ScreenSubject(action.cluster, kind, action.namespace, action.name)
         text = f"{name} ({action.subject or action.name}): {result.message}"
-        self.timeline.append(ChangeEntry(subject, "ok" if result.ok else "failed", text, self._clock()))
+        self._history.entries.append(ChangeEntry(subject, "ok" if result.ok else "failed", text, self.now))
         self.revision += 1
         return result

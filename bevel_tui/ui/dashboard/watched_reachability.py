@@ -50,7 +50,7 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
             panel.border_subtitle = ages
 
     def draw(self, snapshot: Snapshot) -> None:
-        nodes = list_node_rows(snapshot, self.source.overview, self.source.diagnosis)
+        nodes = list_node_rows(snapshot, self.source.overview, self.source.situations)
         self._workloads_by_host = {each.host: node.workload for node in nodes for each in node.endpoints if each.host}
         self.show_checks(snapshot.checks)
 

@@ -21,7 +21,7 @@ class NetworkMap(Lines):
     help_text = (
         "Select a cluster or an organization with the arrow keys, and press Enter to open it.\n\n"
         "Each symbol is a node: ○ planned, ◐ starting, ● ready. A box's bottom border shows the cluster's gateway and domain. "
-        "✗ marks the cause of a fault, and ◌ marks what it affects. A ✓ on a link or gateway means that it passed a recent test."
+        "A highlighted ✗ is the cause of a fault, a plain ✗ has failed, and ◌ is affected. A ✓ on a link or gateway means that it passed a recent test."
     )
     DEFAULT_CSS = "NetworkMap { height: 1; padding: 0 0 0 1; overflow-y: hidden; background: $background; }"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -29,9 +29,7 @@ class NetworkMap(Lines):
         Binding("down", "move(1)", show=False, id="map.down"),
         Binding("left", "move_across(-1)", show=False, id="map.left"),
         Binding("right", "move_across(1)", show=False, id="map.right"),
-        Binding(
-            "enter", "open", "Open", show=False, id="map.open", tooltip="Open the selected cluster or organization"
-        ),
+        Binding("enter", "open", "Open", id="map.open", tooltip="Open the selected cluster or organization"),
     ]
 
     class Selected(Message):

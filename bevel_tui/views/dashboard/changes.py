@@ -1,103 +1,136 @@
-"""Describe the changes between two snapshots for the dashboard, with one sentence per change.
+"""The dashboard's history, with one sentence for each thing that an operator would tell a colleague.
 
-This covers releases, Jobs, readiness, restarts, findings, checks, and clusters that stop responding.
+Outages, causes and nodes come from the situations, so an incident is only resolved when the state says so. What
+bevel-tui's own runs, repairs and probes do to releases, Jobs and pods is not news.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import deque
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.objects import KubeObject, Pod
-from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.views.object_health import health
+from bevel_tui.diagnosis.rules.outages import OUTAGE
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.objects import parse_time
+from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.situation.chains import describe_manual_change
+from bevel_tui.views.situation.model import MarkedNode, Situation
+from bevel_tui.views.situation.periods import convert_time
+from bevel_tui.views.time_formats import format_period
 
-_WATCHED = ("Job", "StatefulSet", "Deployment", "DaemonSet", "PersistentVolumeClaim")
+#: The maximum number of changes to keep
+_KEPT = 500
+#: These findings repeat the entries for the state and for manual changes.
+_TOLD_OTHERWISE = (OUTAGE, "CHANGED")
 
 
 class ChangeEntry(NamedTuple):
     """A single change. `about` is what changed, `state` is its new state, and `time` is in seconds since the epoch."""
 
-    about: ScreenSubject | Finding | CheckResult
+    about: ScreenSubject | Finding
     state: str
     text: str
     time: float = 0.0
 
 
-def list_changes(before: Snapshot, after: Snapshot, was: Diagnosis, now: Diagnosis) -> list[ChangeEntry]:
-    """Return the changes between two snapshots, listing clusters first, then findings, then checks."""
-    changes = [*_compare_clusters(before, after), *_compare_findings(was, now), *_compare_checks(before, after)]
-    return [change._replace(time=after.taken) for change in changes]
+class ChangeHistory:
+    """Collects `entries` in the order in which they were noticed."""
+
+    def __init__(self) -> None:
+        self.entries: deque[ChangeEntry] = deque(maxlen=_KEPT)
+        self._situations: Mapping[str, Situation] = {}
+        self._reported_roots: set[str] = set()
+        self._reported_nodes: set[str] = set()
+        self._manual_changes: dict[ScreenSubject, tuple[str, ...]] = {}
+
+    def record(
+        self, snapshot: Snapshot, situations: Mapping[str, Situation], repairing: tuple[str, str | None] | None = None
+    ) -> None:
+        """Add what is new. `repairing` is the cluster and namespace of a repair whose outcome is still open.
+
+        A problem that outlasts a run or a repair is reported afterwards.
+        """
+        entries = list(self._list_manual_changes(snapshot, situations))
+        for name, current in situations.items():
+            previous = self._situations.get(name)
+            if current.state.name != "deploying":
+                entries += self._list_new_causes(current, repairing)
+                entries += self._list_node_changes(current, previous or current, repairing)
+            label = f"{name}: " if len(situations) > 1 else ""
+            for state, text in _compare_states(current, previous):
+                entries.append(ChangeEntry(ScreenSubject("", "Ledger", None, name), state, label + text))
+        if not any(situation.onset for situation in situations.values()):  # findings come and go during an incident
+            self._reported_roots &= {
+                root.id for one in situations.values() for chain in one.chains for root in chain.roots
+            }
+        self._situations = situations
+        self.entries.extend(entry._replace(time=entry.time or snapshot.taken) for entry in entries)
+
+    def _list_manual_changes(self, snapshot: Snapshot, situations: Mapping[str, Situation]) -> Iterator[ChangeEntry]:
+        """Yield new manual changes, including those from before the dashboard was opened, at their own time."""
+        if any(situation.state.name == "deploying" for situation in situations.values()):
+            return
+        present = set()
+        for cluster in snapshot.clusters:
+            for change in cluster.changed:
+                subject = ScreenSubject(cluster.cluster, change.kind, change.namespace or None, change.name)
+                present.add(subject)
+                text = describe_manual_change(change)
+                if self._manual_changes.get(subject) != (text, change.when):
+                    self._manual_changes[subject] = (text, change.when)
+                    time = convert_time(snapshot, cluster.cluster, parse_time(change.when))
+                    yield ChangeEntry(subject, "info", text, time or 0.0)
+        if all(situation.state.name == "running" for situation in situations.values()):
+            self._manual_changes = {subject: self._manual_changes[subject] for subject in present}
+
+    def _list_new_causes(self, current: Situation, repairing: tuple[str, str | None] | None) -> Iterator[ChangeEntry]:
+        for chain in current.chains:
+            roots = [
+                root for root in chain.roots if root.id not in self._reported_roots and root.code not in _TOLD_OTHERWISE
+            ]
+            is_expected = chain.links[0].state in ("info", "waiting")
+            if roots and not is_expected and (roots[0].cluster, roots[0].namespace) != repairing:
+                self._reported_roots.update(root.id for root in roots)
+                yield ChangeEntry(roots[0], roots[0].severity, chain.links[0].sentence)
+
+    def _list_node_changes(
+        self, current: Situation, previous: Situation, repairing: tuple[str, str | None] | None
+    ) -> Iterator[ChangeEntry]:
+        earlier = {node.name: node for node in previous.nodes}
+        for node in current.nodes:
+            key = node.step.id
+            if node.workload is None:
+                continue
+            if node.condition.is_working and key in self._reported_nodes:
+                self._reported_nodes.remove(key)
+                yield ChangeEntry(node.workload, "ok", f"{node.name} is running again.")
+            if (node.step.cluster, node.step.namespace) == repairing:
+                continue
+            if node.condition.state == "failed" and key not in self._reported_nodes:
+                self._reported_nodes.add(key)
+                yield ChangeEntry(node.workload, "failed", f"{node.name} has failed ({node.condition.words}).")
+            if _has_restarted(node, earlier.get(node.name, node)):
+                yield ChangeEntry(node.workload, "warning", f"{node.name} restarted ({node.restarts} in total).")
 
 
-def _compare_clusters(before: Snapshot, after: Snapshot) -> Iterator[ChangeEntry]:
-    for new in after.clusters:
-        old = before.cluster(new.cluster)
-        if old is None or old is new:
-            continue
-        if old.access.state != new.access.state:
-            state, text = ("ok", "reachable again") if new.access.state == "ok" else ("failed", new.access.message)
-            yield ChangeEntry(ScreenSubject(new.cluster, "Cluster", None, new.cluster), state, text)
-        yield from _compare_releases(old, new)
-        for kind in _WATCHED:
-            for subject, previous, obj in _pair_objects(old, new, kind):
-                now = health(obj, kind)
-                if now != health(previous, kind):
-                    yield ChangeEntry(subject, now.state, f"{kind} {obj.namespace}/{obj.name}: {now.note}")
-        yield from _compare_restarts(old, new)
+def _has_restarted(node: MarkedNode, earlier: MarkedNode) -> bool:
+    return bool(earlier.pods) and node.restarts > earlier.restarts
 
 
-def _compare_releases(old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[ChangeEntry]:
-    was = {(r.namespace, r.name): (r.status, r.revision) for r in old.releases}
-    now = {(r.namespace, r.name): (r.status, r.revision) for r in new.releases}
-    for key in was | now:
-        subject = ScreenSubject(new.cluster, "Release", *key)
-        name = f"release {key[0]}/{key[1]}"
-        if key not in now:
-            yield ChangeEntry(subject, "skipped", f"{name} was removed")
-        elif was.get(key) != now[key]:
-            status, revision = now[key]
-            state = {"deployed": "ok", "failed": "failed"}.get(status, "waiting")
-            yield ChangeEntry(subject, state, f"{name}: {status}, revision {revision}")
-
-
-def _pair_objects(
-    old: ClusterSnapshot, new: ClusterSnapshot, kind: str
-) -> Iterator[tuple[ScreenSubject, KubeObject, KubeObject]]:
-    """Yield (subject, old version, new version) for each object of the given kind that is in both snapshots."""
-    if old.objects.get(kind) is not new.objects.get(kind):
-        for obj in new.of(kind):
-            previous = old.find(kind, obj.namespace, obj.name)
-            if previous is not None:
-                yield ScreenSubject(new.cluster, kind, obj.namespace, obj.name), previous, obj
-
-
-def _compare_restarts(old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[ChangeEntry]:
-    for subject, *versions in _pair_objects(old, new, "Pod"):
-        before, count = (sum(status.restarts for status in Pod(version).statuses) for version in versions)
-        if count > before:
-            yield ChangeEntry(
-                subject, "warning", f"Pod {subject.namespace}/{subject.name} restarted ({count} in total)"
-            )
-
-
-def _compare_findings(was: Diagnosis, now: Diagnosis) -> Iterator[ChangeEntry]:
-    before = {f.id: f for f in was.roots}
-    after = {f.id: f for f in now.roots}
-    for key, finding in after.items():
-        if key not in before:
-            yield ChangeEntry(finding, finding.severity, f"{finding.code}: {finding.cause}")
-    for key, finding in before.items():
-        if key not in after:
-            yield ChangeEntry(finding, "ok", f"{finding.code} on {finding.kind} {finding.name} is resolved")
-
-
-def _compare_checks(before: Snapshot, after: Snapshot) -> Iterator[ChangeEntry]:
-    was = {(c.id, c.cluster, c.target, c.vantage): c.status for c in before.checks}
-    for check in after.checks:
-        old = was.get((check.id, check.cluster, check.target, check.vantage))
-        if old not in (None, check.status, "skipped") and check.status != "skipped":
-            yield ChangeEntry(check, check.status, f"check {check.id} on {check.target}: {check.summary}")
+def _compare_states(current: Situation, previous: Situation | None) -> Iterator[tuple[str, str]]:
+    """Yield the sign and the sentence for a network whose state has changed."""
+    state = current.state
+    was = previous.state.name if previous else "asking"
+    if previous and previous.open_outage and not current.open_outage and state.has_nodes:
+        outage = previous.open_outage
+        is_exact = outage.is_start_known and was == "down"
+        length = format_period((current.taken if is_exact else outage.last_seen) - outage.start, is_exact=is_exact)
+        yield "ok", f"The ledger works again. It was down for {length}."
+    if state.name in (was, "asking"):
+        return
+    if state.name == "running" and previous and previous.onset:
+        yield "ok", "The incident is resolved: the network is healthy."
+    elif was != "asking" or current.onset:
+        yield state.sign, f"{state.text}."

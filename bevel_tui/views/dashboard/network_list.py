@@ -17,9 +17,11 @@ from bevel_tui.views.finding_groups import group_by_cause
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.network_drawings import describe_snapshot
-from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, evaluate_networks, list_unfinished
+from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, list_unfinished
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
+from bevel_tui.views.situation.evaluate import evaluate_situations
+from bevel_tui.views.situation.model import Situation
 from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.views.text_width import Canvas
 from bevel_tui.views.time_formats import format_time_left
@@ -68,28 +70,29 @@ def reset_summary(summary: NetworkSummary) -> NetworkSummary:
 def summarize_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> list[NetworkSummary]:
     """Return a summary of each network that exists in the clusters, sorted by name."""
     diagnosis = add_node_names(diagnosis, snapshot)
-    states = evaluate_networks(snapshot, diagnosis, is_asking=True)
+    situations = evaluate_situations(snapshot, diagnosis, is_asking=True)
     return [
-        _summarize(facts, states[facts.name], *select_network(snapshot, diagnosis, facts.name))
+        _summarize(facts, situations[facts.name], *select_network(snapshot, diagnosis, facts.name))
         for facts in sorted(snapshot.networks, key=lambda n: n.name)
-        if states[facts.name].name != "absent"
+        if situations[facts.name].state.name != "absent"
     ]
 
 
-def _summarize(facts: NetworkFacts, state: NetworkState, snapshot: Snapshot, diagnosis: Diagnosis) -> NetworkSummary:
+def _summarize(facts: NetworkFacts, situation: Situation, snapshot: Snapshot, diagnosis: Diagnosis) -> NetworkSummary:
+    state = situation.state
     # the kubeconfig's other contexts are irrelevant to this network
     own_clusters = tuple(cluster for cluster in snapshot.clusters if cluster.cluster in facts.clusters)
     snapshot = replace(snapshot, clusters=own_clusters)
     rows = overview(snapshot, diagnosis, unfinished=list_unfinished({facts.name: state}))
     problems = [root for root in diagnosis.roots if root.severity != "info" and root.cluster in facts.clusters]
     title = PLATFORMS[facts.platform].title if facts.platform in PLATFORMS else facts.platform
-    nodes = list_node_rows(snapshot, rows, diagnosis) if state.has_nodes else []
+    nodes = list_node_rows(snapshot, rows, {facts.name: situation}) if state.has_nodes else []
     return NetworkSummary(
         facts,
         state,
         _describe_most_urgent(snapshot, rows, problems),
         " · ".join(filter(None, (title, few(list(facts.clusters)), count_nodes(nodes)))),
-        describe_snapshot(snapshot, rows, diagnosis),
+        describe_snapshot(snapshot, rows, {facts.name: situation}),
         rows.simulated,
         is_closable(snapshot.checks),
         tuple(nodes),

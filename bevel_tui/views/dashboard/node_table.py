@@ -15,7 +15,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.dashboard.node_rows import NodeRow
 from bevel_tui.views.dashboard.pod_usage import Usage, UsageHistory, draw_cpu_trend, format_cpu, format_memory
 from bevel_tui.views.drawing import name_role
-from bevel_tui.views.state_labels import Line, Span, draw_sign, strip_styles, style
+from bevel_tui.views.state_labels import Line, Span, glyph, strip_styles, style
 from bevel_tui.views.text_width import Canvas, measure, wrap
 from bevel_tui.views.time_formats import format_time_left
 
@@ -109,7 +109,11 @@ def _make_cells(node: NodeVitals, *, has_networks: bool) -> dict[str, Line]:
         "Version": (row.version, "dim"),
         "Kubernetes node": (row.machine, "dim"),
     }
-    name = (draw_sign(state), (name_node(row), "bold" if state in ("failed", "warning") else ""))
+    name = (
+        (glyph(row.mark), style(row.mark)),
+        (" ", ""),
+        (name_node(row), "bold" if state in ("failed", "warning") else ""),
+    )
     return {"  Node": name, **{title: (span,) for title, span in spans.items()}}
 
 

@@ -91,7 +91,7 @@ def evaluate_repair(
 
 def draw_outcome(outcome: RepairOutcome, canvas: Canvas) -> Line:
     """Draw a repair's outcome on one line."""
-    style = {"ok": "green", "failed": "red", "waiting": ""}[outcome.state]
+    style = {"ok": "green", "failed": "bold red", "waiting": ""}[outcome.state]
     return canvas.fit((f"{glyph(outcome.state)} {clean(outcome.sentence)}", style))
 
 

@@ -2,32 +2,58 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.checks import list_exposures
-from bevel_tui.views.dashboard.node_rows import NodeRow, count_nodes
 from bevel_tui.views.finding_groups import describe_harmless_changes
-from bevel_tui.views.network_state import RESUME, NetworkState
+from bevel_tui.views.network_state import RESUME
+from bevel_tui.views.situation.model import Situation
 from bevel_tui.views.state_labels import Line, plural
-from bevel_tui.views.text_width import Canvas, measure, wrap
+from bevel_tui.views.text_width import Canvas, measure, wrap_briefly
+from bevel_tui.views.time_formats import format_period
 
 
 def draw_states(
-    states: Mapping[str, NetworkState], nodes: Sequence[NodeRow], canvas: Canvas, *, menu_key: str
+    situations: Mapping[str, Situation], now: float, canvas: Canvas, *, menu_key: str, has_reasons: bool = True
 ) -> list[Line]:
-    """Draw the state of each network.
+    """Draw the headline of each network, in at most `canvas.height` lines each.
 
-    `menu_key` is the key that opens the network's actions, or empty if there are none.
+    `menu_key` is the key that opens the network's actions, or empty if there are none. The reasons can be left out
+    while the incident page gives them.
     """
     lines: list[Line] = []
-    for name, state in states.items():
-        own_nodes = [node for node in nodes if node.organization.place.network == name]
-        label = "nodes" if all(node.condition.state == "ok" for node in own_nodes) else "healthy"
-        note = f"{menu_key} {RESUME.label}" if menu_key and state.action == RESUME else count_nodes(own_nodes, label)
-        lines += _draw_state(state, f"{name}: " if len(states) > 1 else "", note, canvas)
+    for name, situation in situations.items():
+        state = situation.state
+        badge = state.draw_badge(_describe_duration(situation, now))
+        label = f"{name}: " if len(situations) > 1 else ""
+        reason = f": {state.reason}" if state.reason and has_reasons else ""
+        line = (badge, (f"  {label}{state.sentence}", "bold"), (reason, ""))
+        note = f"{menu_key} {RESUME.label}" if menu_key and state.action == RESUME else _count_nodes(situation)
+        room = canvas.width - measure(line)
+        if len(note) + 2 <= room:
+            lines.append(canvas.fit(*line, (note.rjust(room), "cyan" if state.action == RESUME else "dim")))
+        else:
+            lines += wrap_briefly(canvas, *line, hang=1)
     return lines
+
+
+def _describe_duration(situation: Situation, now: float) -> str:
+    outage = situation.open_outage
+    if situation.state.name == "down" and outage:
+        start, is_exact = outage.start, outage.is_start_known
+    elif situation.state.name == "degraded" and situation.onset:
+        start, is_exact = situation.onset
+    else:
+        return ""
+    return f"for {format_period(now - start, is_exact=is_exact)}" if now - start >= 1 else ""
+
+
+def _count_nodes(situation: Situation) -> str:
+    if not situation.nodes or not situation.state.has_nodes:
+        return ""
+    return f"{sum(node.condition.is_working for node in situation.nodes)}/{len(situation.nodes)} nodes"
 
 
 def draw_notes(snapshot: Snapshot, diagnosis: Diagnosis, canvas: Canvas) -> list[Line]:
@@ -39,18 +65,5 @@ def draw_notes(snapshot: Snapshot, diagnosis: Diagnosis, canvas: Canvas) -> list
     exposures = list_exposures(snapshot.checks)
     if exposures:
         warning = f"! {plural(len(exposures), 'insecure setting')}"
-        lines.append(canvas.fit((warning, "yellow"), (": see the Checks tab", "dim")))
+        lines.append(canvas.fit((warning, "yellow"), (": see Reachability", "dim")))
     return lines
-
-
-def _draw_state(state: NetworkState, name: str, note: str, canvas: Canvas) -> list[Line]:
-    """Draw a network's state, dropping the note if there is no room.
-
-    The state's `sentence` and `reason` are wrapped rather than truncated.
-    """
-    badge = state.draw_badge()
-    line = (badge, (f"  {name}{state.sentence}", "bold"), (f": {state.reason}" if state.reason else "", ""))
-    room = canvas.width - measure(line)
-    if len(note) + 2 <= room:
-        return [canvas.fit(*line, (note.rjust(room), "cyan" if state.action == RESUME else "dim"))]
-    return wrap(canvas, *line, hang=len(badge[0]) + 2)

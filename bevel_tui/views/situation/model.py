@@ -12,11 +12,13 @@ from typing import Literal, NamedTuple
 from bevel_tui.diagnosis.first_cause import Part
 from bevel_tui.diagnosis.health.model import Answer, Direction
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import SnapshotStep
 from bevel_tui.records.trace import PathTrace
 from bevel_tui.views.network_state import NetworkState
 from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.state_labels import CAUSE, SUSPECT
 
 
 class Outage(NamedTuple):
@@ -46,6 +48,11 @@ class NodeCondition(NamedTuple):
     words: str
     reason: str = ""
 
+    @property
+    def is_working(self) -> bool:
+        """Whether the node is known to work. A mere warning about it does not change that."""
+        return self.state == "ok"
+
 
 @dataclass(frozen=True, slots=True)
 class MarkedNode:
@@ -60,6 +67,24 @@ class MarkedNode:
     condition: NodeCondition
     cause: Finding | None = None
     is_cause: bool = False
+    pods: tuple[Pod, ...] = field(default=(), repr=False)
+
+    @property
+    def mark(self) -> str:
+        """The state to draw, which highlights the node if it is the cause. A working node shows its warning."""
+        if not self.is_cause:
+            return "warning" if self.cause and self.condition.is_working else self.condition.state
+        return CAUSE if self.condition.state == "failed" else SUSPECT
+
+    @property
+    def has_ready_pod(self) -> bool:
+        """Whether Kubernetes considers the node ready, which does not mean that it works."""
+        return any(pod.is_ready for pod in self.pods)
+
+    @property
+    def restarts(self) -> int:
+        """How often the containers of the current pods have restarted."""
+        return sum(status.restarts for pod in self.pods for status in pod.statuses)
 
     @property
     def name(self) -> str:
@@ -86,6 +111,15 @@ class QuorumMeter(NamedTuple):
     #: whether the service works, which takes more than enough members
     answer: Answer
 
+    def count_members(self, answer: Answer) -> int:
+        """Return how many members count (``yes``), are missing (``no``) or could not be checked."""
+        return sum(own == answer for _, own in self.members)
+
+    @property
+    def is_short(self) -> bool:
+        """Whether too many members are known to be missing."""
+        return len(self.members) - self.count_members("no") < self.needed
+
 
 @dataclass(frozen=True, slots=True)
 class ChainLink:
@@ -106,13 +140,18 @@ class ChainLink:
 class CausalChain:
     """A cause, followed by what it leads to. `roots` are its equal root findings, and `fix` has their remedy.
 
-    A mere warning does not explain the network's state, and marks nothing. `roots` is empty if the cause is unknown.
+    A mere warning does not explain the network's state. `roots` is empty if the cause is unknown.
     """
 
     roots: tuple[Finding, ...]
     links: tuple[ChainLink, ...]
     fix: Problem
     is_warning: bool = False
+
+    @property
+    def key(self) -> str:
+        """Identifies the chain across snapshots."""
+        return self.links[0].key
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,6 +173,9 @@ class Situation:
     #: drawing states. A place or link without an entry is drawn plain.
     places: Mapping[MapPlace, str] = field(default_factory=dict)
     links: Mapping[Direction, str] = field(default_factory=dict)
+    #: when the ledger was last seen to work, and the network to be healthy; 0 for never
+    worked_at: float = 0.0
+    healthy_at: float = 0.0
 
     def __post_init__(self) -> None:
         if self.state.name == "running" and (self.causes or self.onset or self.open_outage):

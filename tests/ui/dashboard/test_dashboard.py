@@ -10,7 +10,7 @@ from typing import Any, cast
 import pytest
 from rich.text import Text
 from textual.pilot import Pilot
-from textual.widgets import ContentSwitcher, Log, Static, Tree
+from textual.widgets import ContentSwitcher, Log, Tree
 
 from bevel_tui import api
 from bevel_tui.records.actions import Action, ActionDone
@@ -21,13 +21,16 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
-from bevel_tui.ui.dashboard.finding_tree import Findings, finding_label
+from bevel_tui.ui.dashboard.finding_tree import finding_label
+from bevel_tui.ui.dashboard.incident_tab import IncidentTab
 from bevel_tui.ui.dashboard.log_box import mark_level
+from bevel_tui.ui.dashboard.log_pane import LogPane
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen, ScreenSubject
 from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.dashboard.watched_reachability import WatchedReachability
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.network_map import NetworkMap
@@ -65,13 +68,18 @@ STATES: dict[str, Callable[[], Snapshot]] = {
 }
 
 
+async def wait_for_log(pilot: Pilot[Any]) -> None:
+    for pane in pilot.app.screen.query(LogPane):
+        while pane.region and "ready" not in text(pilot.app.screen, pane.id):
+            await pilot.pause(0.05)
+    await settle(pilot)
+
+
 @pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
 @pytest.mark.parametrize("name", STATES)
 async def test_the_first_screen(name: str, size: tuple[int, int], snapshot: Compare) -> None:
     async with dashboard(Played(STATES[name]()), size) as (pilot, _):
-        while size[0] >= 120 and name == "healthy" and "ready" not in text(pilot.app.screen, "node-log"):
-            await pilot.pause(0.05)
-        await settle(pilot)
+        await wait_for_log(pilot)
         snapshot(pilot, f"dashboard-{name}")
 
 
@@ -113,7 +121,8 @@ async def test_inside_of_an_organization(size: tuple[int, int], snapshot: Compar
 
 async def test_a_partition_shows_its_cause_and_both_clusters(snapshot: Compare) -> None:
     async with dashboard(Played(partitioned())) as (pilot, _):
-        assert pilot.app.screen.query_one(Findings).selected.code == "NET-PARTITION"
+        assert pilot.app.screen.query_one(IncidentTab).selected.link.finding.code == "NET-PARTITION"
+        await wait_for_log(pilot)
         snapshot(pilot, "dashboard-partition")
 
 
@@ -154,9 +163,9 @@ async def test_every_screen_can_be_read_in_every_theme() -> None:
         await drawn(pilot, source, 2)
         for keys, kind in (
             ("1", DashboardScreen),
-            ("2", DashboardScreen),
+            ("2", WatchedReachability),
             ("enter", CheckScreen),
-            ("escape 3", DashboardScreen),
+            ("escape escape 3", DashboardScreen),
             ("4", DashboardScreen),
             ("1 enter", FindingScreen),
             ("a", Dialog),
@@ -172,7 +181,7 @@ async def test_every_screen_can_be_read_in_every_theme() -> None:
             await legible(pilot)
         await pilot.press("escape", "escape")
         await settle(pilot)
-        await pilot.press("5", "home", "down", "enter")
+        await pilot.press("5", "down", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, OrganizationScreen)
         await legible(pilot)
@@ -186,16 +195,12 @@ async def test_changes_update_the_timeline_and_keep_the_cursor(snapshot: Compare
         played.queue.put_nowait(image_gone())
         await drawn(pilot, source, 2)
         assert pilot.app.screen.query_one(NetworkMap).selected[:2] == ("west", "carrier")
-        tree = pilot.app.screen.query_one("#finding-tree", Findings)
-        assert tree.root.children[0].data is not None
-        assert tree.root.children[0].data.code == "POD-IMG-NOTFOUND"
+        tab = pilot.app.screen.query_one(IncidentTab)
+        assert tab.selected.link.finding.code == "POD-IMG-NOTFOUND"
         played.queue.put_nowait(healthy())
         await drawn(pilot, source, 3)
-        assert not tree.display
-        told = [entry.text for entry in source.timeline]
-        assert any("POD-IMG-NOTFOUND" in text and "is resolved" not in text for text in told)
-        assert any("POD-IMG-NOTFOUND" in text and "is resolved" in text for text in told)
-        assert any(text.startswith("StatefulSet supplychain-bes/besu-node-member-supplychain-1: 0/1") for text in told)
+        assert tab.selected is None
+        assert source.list_history()[0].text == "The incident is resolved: the network is healthy."
 
 
 async def test_a_finding_that_is_over_says_so() -> None:
@@ -235,7 +240,7 @@ async def test_an_action_is_asked_with_its_command_before_it_happens(monkeypatch
             await pilot.pause(0.02)
         await settle(pilot)
         assert [(a.kind, a.name) for a in done] == [("restart-pod", POD)]
-        assert "It was deleted." in source.timeline[-1].text
+        assert "It was deleted." in source.list_history()[0].text
         assert source.repair_outcome.state == "waiting"
 
 
@@ -311,8 +316,8 @@ async def test_more_time_works_only_for_runs_of_this_process(readonly: bool) -> 
 
 async def test_a_restart_is_not_advertised_for_a_missing_image() -> None:
     async with dashboard(Played(image_gone()), (80, 24)) as (pilot, _):
-        assert "Restart" not in text(pilot.app.screen, "preview")
-        assert "Fix" in text(pilot.app.screen, "preview")
+        assert "Restart" not in text(pilot.app.screen, "story")
+        assert "Fix" in text(pilot.app.screen, "story")
 
 
 async def test_read_only_offers_nothing() -> None:
@@ -356,7 +361,7 @@ async def test_what_keeps_it_from_beginning_is_said(snapshot: Compare) -> None:
     error = BevelError(Code.CONTEXT_UNKNOWN, "There is no context 'nowhere' in the kubeconfig.")
     async with dashboard(Played(refuse=error), (80, 24)) as (pilot, _):
         snapshot(pilot, "dashboard-refused")
-        assert error.remedy in str(pilot.app.screen.query_one("#all-well", Static).render())
+        assert error.remedy in " ".join(text(pilot.app.screen, "story").split())
 
 
 async def test_an_object_that_cannot_be_read() -> None:
@@ -465,7 +470,7 @@ async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
 async def test_cursor_returns_to_the_nodes_after_a_recovery() -> None:
     played = Played(healthy())
     async with dashboard(played) as (pilot, source):
-        for revision, (state, focused) in enumerate([(image_gone, "#finding-tree"), (healthy, "#node-table")], start=2):
+        for revision, (state, focused) in enumerate([(image_gone, "#story"), (healthy, "#node-table")], start=2):
             played.queue.put_nowait(state())
             await drawn(pilot, source, revision)
             assert pilot.app.focused is pilot.app.screen.query_one(focused)
@@ -484,7 +489,7 @@ async def test_all_tabs_stay_visible_after_a_resize() -> None:
     async with dashboard(Played(checked())) as (pilot, _):
         await pilot.resize_terminal(80, 24)
         await settle(pilot)
-        assert "5 Clusters" in picture(pilot.app)
+        assert "4 Changes" in picture(pilot.app)
 
 
 def test_lost_organization_is_not_headed_by_a_release() -> None:
@@ -493,19 +498,6 @@ def test_lost_organization_is_not_headed_by_a_release() -> None:
         finding = Finding(code="HELM-MISSING", cause="", remedy="", command=f"bevel-tui {verb}", **place)
         for heading in (finding_label([finding]), draw_problem(from_finding(finding), Canvas(80))):
             assert ("ledger-policies" in str(heading)) == names_release
-
-
-async def test_nodes_show_cpu_and_memory_only_with_metrics() -> None:
-    played = Played(healthy())
-    async with dashboard(played) as (pilot, _):
-        assert "Memory" not in picture(pilot.app)
-    played = Played(healthy())
-    usages = [{"usage": {"cpu": "150000000n", "memory": "524288Ki"}}, {"usage": {"cpu": "25m", "memory": "1Gi"}}]
-    played.pod_metrics = [{"metadata": {"name": POD}, "containers": usages}]
-    async with dashboard(played, (140, 40)) as (pilot, source):
-        await drawn(pilot, source, 1)
-        (line,) = [line for line in picture(pilot.app).splitlines() if "✓ member-supplychain-1" in line]
-        assert {"175m", "1.5Gi"} <= set(line.split())
 
 
 async def test_a_failed_node_comes_first_with_its_cause() -> None:

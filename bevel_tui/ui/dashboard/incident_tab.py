@@ -1,0 +1,309 @@
+"""The dashboard's Incident tab: the quorums, the chain from each cause to the outage, the fix and the evidence.
+
+Only the selected chain is unfolded, so several causes fit on a small terminal. On a wide one, the evidence and the log
+of the selected link stand on the right. While the ledger is healthy, the tab lists its warnings.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import ClassVar, NamedTuple
+
+from textual import events, on
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import Horizontal, Vertical
+from textual.geometry import Region
+from textual.message import Message
+
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.ui.dashboard.base_screen import OPEN
+from bevel_tui.ui.dashboard.log_pane import FollowedLog, LogPane
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.dashboard.suggested_fix import get_key, suggest_key
+from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.views.dashboard.incident_lines import draw_evidence, draw_fix, draw_link, draw_meters, draw_rule
+from bevel_tui.views.dashboard.node_rows import find_main_container
+from bevel_tui.views.objects import ScreenSubject, find_pods
+from bevel_tui.views.problems import draw_problem, from_error
+from bevel_tui.views.situation.model import CausalChain, ChainLink, Situation
+from bevel_tui.views.state_labels import Line, draw_sign, strip_styles
+from bevel_tui.views.text_width import Canvas, wrap, wrap_briefly
+from bevel_tui.views.time_formats import format_moment
+
+_MIN_WIDTH_FOR_SIDE = 120
+#: From the most to the least spacious layout: a line for each meter, blank lines, and the lines for a cause
+_LAYOUTS = ((True, True, 4), (False, True, 3), (False, False, 2), (False, False, 1))
+
+
+class IncidentRow(NamedTuple):
+    """A selectable link. `situation` is None if the clusters have no network."""
+
+    situation: Situation | None
+    chain: CausalChain
+    link: ChainLink
+
+    @property
+    def key(self) -> tuple[str, str, str]:
+        """Identifies the row across snapshots."""
+        return self.situation.network if self.situation else "", self.chain.key, self.link.key
+
+    @property
+    def subject(self) -> ScreenSubject | None:
+        """The object whose log and events explain the link. For a finding about the ledger, that is the node at fault."""
+        subject = self.link.subject
+        if self.situation is None or subject is None or subject.kind != "Ledger":
+            return subject
+        return next((node.workload for node in self.situation.nodes if node.cause in self.chain.roots), subject)
+
+
+class IncidentStory(Lines):
+    """The left part of the tab, which turns keys and clicks into messages."""
+
+    help_text = (
+        "Read from the cause down to its effect on the ledger. Select a line to see its evidence, or press Enter for "
+        "details.\n\nbevel-tui only runs repairs of this network's own objects, and asks first. You can copy any other command."
+    )
+    BINDINGS: ClassVar[list[BindingType]] = [
+        OPEN,
+        Binding("up,k", "move(-1)", "Up", show=False, id="tree.up"),
+        Binding("down,j", "move(1)", "Down", show=False, id="tree.down"),
+    ]
+
+    @dataclass
+    class CursorMoved(Message):
+        """Posted when the user moves the cursor by a number of rows."""
+
+        by: int
+
+    @dataclass
+    class LineClicked(Message):
+        """Posted when the user clicks a line."""
+
+        number: int
+
+    class LinkOpened(Message):
+        """Posted when the user opens the selected link."""
+
+    def action_move(self, by: int) -> None:
+        self.post_message(self.CursorMoved(by))
+
+    def action_select_cursor(self) -> None:
+        self.post_message(self.LinkOpened())
+
+    def on_click(self, event: events.Click) -> None:
+        offset = event.get_content_offset(self)
+        if offset is not None:
+            self.post_message(self.LineClicked(offset.y + self.scroll_offset.y))
+
+
+class IncidentTab(Horizontal):
+    """Shows the chains of all networks. The cursor stays on the first cause until the user moves it."""
+
+    DEFAULT_CSS = """
+    IncidentTab Lines { background: $background; padding: 0 0 0 1; }
+    IncidentTab #story { width: 4fr; height: 1fr; padding: 0; }
+    IncidentTab #side { width: 3fr; display: none; border-left: solid $border-blurred; }
+    IncidentTab #incident-log, IncidentTab #recent { height: 1fr; overflow-y: hidden; }
+    """
+
+    def __init__(self, source: SnapshotSource) -> None:
+        super().__init__(id="findings")
+        self._source = source
+        self._rows: list[IncidentRow] = []
+        self._chosen: tuple[str, str, str] | None = None
+        self._rows_by_line: dict[int, IncidentRow] = {}
+
+    def compose(self) -> ComposeResult:
+        yield IncidentStory(id="story")
+        with Vertical(id="side"):
+            yield Lines(id="evidence", can_focus=False)
+            yield LogPane(self._source, id="incident-log")
+            yield Lines(id="recent", can_focus=False)
+
+    @property
+    def selected(self) -> IncidentRow | None:
+        """The row under the cursor."""
+        return next((row for row in self._rows if row.key == self._chosen), next(iter(self._rows), None))
+
+    @on(Lines.Resized)
+    @on(events.DescendantFocus)  # the keys of the fix are only active in this tab
+    def draw(self) -> None:
+        """Show the latest situations, or the error that prevented the dashboard from starting."""
+        chains = self._source.list_chains()
+        self._rows = [IncidentRow(situation, chain, link) for situation, chain in chains for link in chain.links]
+        self._rows_by_line = {}
+        row = self.selected
+        story = self.query_one(IncidentStory)
+        canvas = Canvas(max(20, story.room - 2))
+        is_wide = self.query_one("#side").display = row is not None and self.app.size.width >= _MIN_WIDTH_FOR_SIDE
+        self.follow_log()
+        if row is None:
+            story.show(_indent(self._draw_without_findings(canvas)))
+            return
+        lines = self._draw_story(row, canvas, story.size.height)
+        is_cut = any(strip_styles(lines[number]).endswith(canvas.ellipsis) for number in self._list_lines(row))
+        if is_wide:
+            self._draw_side(row, is_cut=is_cut)
+        else:
+            evidence = _indent([(), *draw_evidence(row.chain, row.link, canvas, is_cut=is_cut)])
+            room = story.size.height - len(lines)
+            if row.link.role != "cause" or len(evidence) <= room:
+                lines += evidence
+            elif room >= 3:  # Enter shows all of a cause's evidence
+                lines += [*evidence[: room - 1], Canvas(story.room).fit(*evidence[room - 1], (" …", "dim"))]
+        story.show(lines)
+
+    def _list_lines(self, row: IncidentRow) -> list[int]:
+        return [number for number, other in self._rows_by_line.items() if other.key == row.key]
+
+    def _draw_story(self, selected: IncidentRow, canvas: Canvas, height: int) -> list[Line]:
+        """Draw the most spacious layout in which the selected chain and its fix are visible without scrolling."""
+        # A link's evidence has priority once the user has moved on from the cause.
+        is_fix_shown = selected.link.role == "cause" or self.query_one("#side").display
+        fix = _indent(self._draw_fix(selected.chain, canvas))
+        lines: list[Line] = []
+        for is_roomy, has_gaps, cause_lines in _LAYOUTS[0 if self.app.size.height >= 30 else 1 :]:
+            gap: list[Line] = [()] if has_gaps else []
+            lines = _indent(self._draw_meters(selected.situation, canvas, is_roomy=is_roomy))
+            lines += gap if lines else []
+            self._rows_by_line = {}
+            for row in self._rows:
+                is_unfolded = row.chain is selected.chain
+                if is_unfolded or row.link.role == "cause":
+                    most = cause_lines if row.link.role == "cause" else max(1, cause_lines - 1)
+                    self._add_row(lines, row, Canvas(canvas.width, most if is_unfolded else 1))
+                if is_unfolded and is_fix_shown and row.link is row.chain.links[-1]:
+                    lines += [*gap, *fix, *(gap if row is not self._rows[-1] else ())]
+            if len(lines) + (0 if is_fix_shown else len(gap) + len(fix)) <= height:
+                break
+        return lines
+
+    def _add_row(self, lines: list[Line], row: IncidentRow, canvas: Canvas) -> None:
+        has_times = any(other.link.time for other in self._rows)
+        now = row.situation.taken if row.situation and has_times else None
+        link = row.link
+        if link.role == "cause" and row.situation and len(self._source.situations) > 1:
+            link = replace(link, sentence=f"{row.situation.network}: {link.sentence}")
+        cursor = ("▌ " if row is self.selected else "  ", "cyan")
+        for line in draw_link(link, row.chain.links.index(row.link), now, canvas):
+            self._rows_by_line[len(lines)] = row
+            lines.append((cursor, *line))
+
+    def _draw_meters(self, situation: Situation | None, canvas: Canvas, *, is_roomy: bool) -> list[Line]:
+        if situation is None or not situation.state.is_about_ledger:
+            return []
+        lines = draw_meters(situation, canvas, is_roomy=is_roomy)
+        return [canvas.fit((situation.network, "bold")), *lines] if len(self._source.situations) > 1 else lines
+
+    def _draw_fix(self, chain: CausalChain, canvas: Canvas) -> list[Line]:
+        fix, keys = suggest_key(self, self._source, chain.roots, chain.fix)
+        if fix.command and get_key(self, "copy"):
+            keys.append((get_key(self, "copy"), "Copy"))
+        return draw_fix(fix, keys, canvas)
+
+    def _draw_side(self, row: IncidentRow, *, is_cut: bool) -> None:
+        evidence = self.query_one("#evidence", Lines)
+        canvas = Canvas(evidence.room, 2)
+        lines = draw_evidence(row.chain, row.link, canvas, is_cut=is_cut)
+        evidence.styles.height = min(len(lines) + 1, max(4, self.size.height * 3 // 5))
+        evidence.show(lines, row.key)
+        recent = [draw_rule("Recent changes", canvas)]
+        entries = self._source.list_history()
+        for entry in entries[: self.size.height]:
+            time = (f"{format_moment(entry.time, entries[0].time):<9}", "dim")
+            recent += wrap_briefly(canvas, time, draw_sign(entry.state), entry.text, hang=11)
+        self.query_one("#recent", Lines).show(recent if entries else [])
+
+    def follow_log(self) -> None:
+        """Follow the selected link's log while it is visible. Without a log, the recent changes take its place."""
+        row = self.selected
+        snapshot = self._source.snapshot
+        log = _find_log(snapshot, row) if snapshot and row and self.query_one("#side").display else None
+        pane = self.query_one(LogPane)
+        pane.display = log is not None
+        self.query_one("#recent").display = log is None
+        pane.follow(log if self.display and self.screen.is_current else None)
+
+    def _draw_without_findings(self, canvas: Canvas) -> list[Line]:
+        source = self._source
+        if source.snapshot is None and source.problem is not None:
+            return [(), *draw_problem(from_error(source.problem), canvas)]
+        lines: list[Line] = [()]
+        for paragraph in _explain_no_findings(source, get_key(self, "menu")):
+            lines += [*wrap(canvas, paragraph, hang=0), ()]
+        for situation in source.situations.values():
+            lines += self._draw_meters(situation, canvas, is_roomy=True)
+        return lines
+
+    def on_incident_story_cursor_moved(self, event: IncidentStory.CursorMoved) -> None:
+        row = self.selected
+        index = self._rows.index(row) + event.by if row else -1
+        if 0 <= index < len(self._rows):
+            self._select(self._rows[index])
+        else:
+            self.query_one(IncidentStory).scroll_relative(y=event.by, animate=False)
+
+    def on_incident_story_line_clicked(self, event: IncidentStory.LineClicked) -> None:
+        row = self._rows_by_line.get(event.number)
+        if row is not None and row is self.selected:
+            self.query_one(IncidentStory).action_select_cursor()
+        elif row is not None:
+            self._select(row)
+
+    def _select(self, row: IncidentRow) -> None:
+        self._chosen = row.key
+        self.draw()
+        story = self.query_one(IncidentStory)
+        top = min(self._list_lines(row), default=0)
+        story.scroll_to_region(Region(0, max(0, top - 4), 1, story.size.height * 2 // 3), animate=False)
+        self.screen.refresh_bindings()
+
+
+def _indent(lines: Sequence[Line]) -> list[Line]:
+    return [(("  ", ""), *line) for line in lines]
+
+
+def _find_log(snapshot: Snapshot, row: IncidentRow) -> FollowedLog | None:
+    """Return the log of the failing container behind a row, or else of its main one. A pending pod has none."""
+    subject = row.subject
+    pods = find_pods(snapshot, subject) if subject else []
+    if subject is None or not pods:
+        return None
+    pod = pods[0]
+    started = [status for status in pod.all_statuses if status.restarts or not status.waiting]
+    if not started:
+        return None
+    node = next((one for one in (row.situation.nodes if row.situation else ()) if pod in one.pods), None)
+    platform = next((one.platform for one in snapshot.networks if one.name == row.key[0]), "")
+    main = find_main_container(pod, platform, node.role if node else "").name
+    status = max(started, key=lambda one: (not one.flag("ready"), one.name == main))
+    title = node.name if node else pod.name
+    return FollowedLog(
+        title, subject.cluster, pod.namespace or "", pod.name, status.name, (pod.created_at, status.restarts)
+    )
+
+
+def _explain_no_findings(source: SnapshotSource, menu_key: str) -> list[str]:
+    states = source.states.values()
+    if source.snapshot is None:
+        return ["Reading the clusters..."]
+    if not states:
+        return [
+            "bevel-tui has not deployed a network to these clusters. To deploy one, run: bevel-tui deploy --preset FILE",
+            "To adopt a network deployed with Bevel's playbooks, Flux, Argo CD or Helm, choose Adopt in the command palette.",
+        ]
+    if any(state.name == "stopped" for state in states) and not source.has_nodes:
+        return [
+            f"Press {menu_key} to resume the network or delete its data." if menu_key else "The network is stopped."
+        ]
+    if not source.has_nodes:
+        return ["There is nothing left to monitor. To deploy a network, run: bevel-tui deploy --preset FILE"]
+    if any(situation.onset for situation in source.situations.values()):
+        return ["The incident stays open until the network is seen to be healthy."]
+    is_known = all(state.name == "running" for state in states)
+    text = "No problems found." if is_known else "No problems found in the parts that were checked."
+    if source.snapshot.unseen:
+        text += f" The kubeconfig has no context for these clusters: {', '.join(source.snapshot.unseen)}."
+    return [text]

@@ -1,0 +1,90 @@
+"""A small pane that follows one container's log, beside a table or the incident page."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from contextlib import aclosing
+from typing import NamedTuple
+
+from textual import work
+
+from bevel_tui.diagnosis.logs.log_lines import has_message
+from bevel_tui.records.errors import BevelError
+from bevel_tui.ui.dashboard.log_box import LogEntry, draw_message
+from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource
+from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.views.dashboard.incident_lines import draw_rule
+from bevel_tui.views.text_width import Canvas
+
+#: The number of log lines to keep, which is more than any terminal can show
+_LOG_LINES = 100
+#: Seconds that the cursor must stay on a row before its log is requested
+_LOG_DELAY = 0.2
+
+
+class FollowedLog(NamedTuple):
+    """A container's log. `run` must change when the container restarts, because that ends the stream."""
+
+    title: str
+    cluster: str
+    namespace: str
+    pod: str
+    container: str
+    run: object
+
+
+class LogPane(Lines):
+    """Shows the latest lines of the log that was last passed to `follow`."""
+
+    def __init__(self, source: SnapshotSource, *, id: str) -> None:
+        super().__init__(id=id, can_focus=False)
+        self._source = source
+        self._followed: FollowedLog | None = None
+        self._entries: deque[str] = deque(maxlen=_LOG_LINES)
+        self._has_new_lines = False
+
+    def on_mount(self) -> None:
+        self.set_interval(REDRAW_PERIOD, self._show_new_lines)
+
+    def on_resize(self) -> None:
+        self._has_new_lines = True
+
+    def follow(self, log: FollowedLog | None) -> None:
+        """Follow this log instead of the previous one. Pass None while the pane is not visible."""
+        if log == self._followed:
+            return
+        self._followed = log
+        self._has_new_lines = True
+        self._entries.clear()
+        self.workers.cancel_group(self, "log")
+        if log is not None:
+            self._read_log(log)
+
+    @work(group="log")
+    async def _read_log(self, log: FollowedLog) -> None:
+        watch = self._source.watch
+        if watch is None:
+            return
+        await asyncio.sleep(_LOG_DELAY)
+        place = (log.cluster, log.namespace, log.pod, log.container)
+        try:
+            async with aclosing(watch.follow(*place, tail=_LOG_LINES, timestamps=True)) as lines:
+                async for line in lines:
+                    self._entries.append(line)
+                    self._has_new_lines = True
+        except BevelError as error:
+            self._entries.append(error.message)
+            self._has_new_lines = True
+
+    def _show_new_lines(self) -> None:
+        """Draw any new lines. This runs on a timer because a node may log thousands of lines per second."""
+        if not self._has_new_lines:
+            return
+        self._has_new_lines = False
+        canvas = Canvas(self.room)
+        room = max(1, self.content_region.height - 1)
+        # A stack trace would push the error that it belongs to out of this small pane.
+        messages = [entry for entry in self._entries if has_message(LogEntry.parse(entry).text)]
+        lines = [line for entry in messages[-room:] for line in draw_message(entry, canvas)]
+        self.show([draw_rule(f"Logs: {self._followed.title}", canvas), *lines[-room:]] if self._followed else [])

@@ -1,0 +1,69 @@
+"""Choose the key that applies a cause's fix. Only bevel-tui's own repairs have one; other commands can be copied."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import cast
+
+from textual.widget import Widget
+
+from bevel_tui.api.repairs import is_fix
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.problem import Problem
+from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, format_action_label, list_common_fixes
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.views.finding_groups import describe_cause
+from bevel_tui.views.problems import draw_problem
+from bevel_tui.views.state_labels import Line
+from bevel_tui.views.text_width import Canvas, wrap
+
+
+def get_key(widget: Widget, action: str) -> str:
+    """Return the key for an action of the widget's screen, or "" if it has none."""
+    return cast("BaseScreen", widget.screen).get_key_label(action)
+
+
+def draw_cause(widget: Widget, source: SnapshotSource, group: Sequence[Finding], canvas: Canvas) -> list[Line]:
+    """Render a summary of findings that share a cause.
+
+    If the user can apply the fix by pressing a key, that key is shown instead of the command.
+    """
+    problem = replace(describe_cause(source.diagnosis, group, is_brief=True), code="")
+    problem, keys = suggest_key(widget, source, group, problem)
+    lines = draw_problem(problem, canvas, evidence=False)
+    for key, label in keys:
+        lines += wrap(canvas, ("  Press    ", "dim"), (f" {key} ", "reverse cyan"), (f" {label}", "bold"), hang=15)
+    return lines
+
+
+def suggest_key(
+    widget: Widget, source: SnapshotSource, group: Sequence[Finding], fix: Problem
+) -> tuple[Problem, list[tuple[str, str]]]:
+    """Return the fix to show, and the key and label that apply it, if there is such a key.
+
+    The key replaces the command, which the confirmation dialog shows along with its effect.
+    """
+    action, label = _suggest_action(source, group) if group else ("", "")
+    key = get_key(widget, action) if label else ""
+    if not key:
+        return fix, []
+    return fix if fix.effect == "reads" else replace(fix, command="", effect=""), [(key, label)]
+
+
+def _suggest_action(source: SnapshotSource, group: Sequence[Finding]) -> tuple[str, str]:
+    """Return the name and label of the screen action to suggest for these findings, or two empty strings."""
+    finding = group[0]
+    if source.readonly:
+        return "", ""
+    if finding.code == "NET-PARTITION":  # checks from this machine cannot detect a partition
+        return "test_paths", "Test the connections from a pod in each cluster"
+    verb = find_managed_verb(finding) if source.manage is not None else ""
+    if verb:
+        return "act", verb.capitalize()
+    fixes = list_common_fixes(source, group)
+    if len(fixes) > 1:
+        return "act", format_action_label(*fixes)
+    first = next(iter(source.actions(finding)), None)
+    return ("act", format_action_label(first)) if first is not None and is_fix(first, finding) else ("", "")

@@ -1,0 +1,117 @@
+"""Draw the parts of the incident page: the quorum meters, a link of a chain, the fix and the evidence."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from itertools import groupby
+
+from bevel_tui.diagnosis.health.model import Answer
+from bevel_tui.records.problem import Problem
+from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.views.problems import EFFECTS
+from bevel_tui.views.situation.model import CausalChain, ChainLink, QuorumMeter, Situation
+from bevel_tui.views.state_labels import Line, Span, glyph, style
+from bevel_tui.views.text_width import Canvas, command, measure, wrap, wrap_briefly, wrap_fact
+from bevel_tui.views.time_formats import format_moment
+from bevel_tui.views.trace import describe_untested, draw_hops
+
+_MEMBER_SIGNS: dict[Answer, Span] = {"yes": ("● ", "green"), "no": ("✗ ", "bold red"), "unknown": ("? ", "yellow")}
+#: a larger quorum is only counted
+_MAX_SIGNS = 15
+_TITLE_WIDTH = 11
+_TIME_WIDTH = 10
+
+
+def draw_meters(situation: Situation, canvas: Canvas, *, is_roomy: bool) -> list[Line]:
+    """Draw the weakest quorum of each kind, side by side. If `is_roomy`, each gets a line, and so do the clients."""
+    meters = []
+    for _, same_kind in groupby(sorted(situation.quorums, key=_get_title, reverse=True), _get_title):
+        meters.append(
+            min(same_kind, key=lambda meter: (meter.answer != "no", meter.count_members("yes") - meter.needed))
+        )
+    if not is_roomy:
+        lines = [((f"{meter.title}  ", "dim"), *_draw_count(meter, 0), ("    ", "")) for meter in meters]
+        if lines and sum(map(measure, lines)) - 4 <= canvas.width:
+            lines = [tuple(span for line in lines for span in line)]
+        return [canvas.fit(*line[:-1]) for line in lines]
+    lines = []
+    widest = max((len(meter.members) for meter in meters if len(meter.members) <= _MAX_SIGNS), default=0)
+    for meter in meters:
+        scopes = (f"   {join_names(meter.scopes, most=2)}".rstrip(), "dim")
+        lines.append(canvas.fit((meter.title.ljust(_TITLE_WIDTH), "dim"), *_draw_count(meter, widest), scopes))
+    clients = sorted(situation.clients.items(), key=lambda client: client[1] == "yes")
+    spans = [span for name, answer in clients for span in (_MEMBER_SIGNS[answer], (f"{name}  ", ""))]
+    return [*lines, canvas.fit(("Clients".ljust(_TITLE_WIDTH), "dim"), *spans)] if spans else lines
+
+
+def _get_title(meter: QuorumMeter) -> str:
+    return meter.title
+
+
+def _draw_count(meter: QuorumMeter, places: int) -> Line:
+    signs = [_MEMBER_SIGNS[answer] for _, answer in meter.members] if len(meter.members) <= _MAX_SIGNS else []
+    text = f"{meter.count_members('yes')} of {len(meter.members)}, needs {meter.needed}"
+    if meter.count_members("unknown"):
+        text = f"{meter.count_members('yes')} confirmed, needs {meter.needed}"
+    if meter.answer == "no" and not meter.is_short:
+        text += ", but stalled"
+    padding = " " + "  " * (places - len(signs))
+    return (*signs, (padding, ""), (text, "bold red" if meter.answer == "no" else ""))
+
+
+def draw_link(link: ChainLink, depth: int, now: float | None, canvas: Canvas) -> list[Line]:
+    """Draw a link in at most `canvas.height` lines. If `now` is None, there is no column for the time."""
+    spans: list[Span] = []
+    if now is not None:
+        spans.append(((format_moment(link.time, now) if link.time else "").ljust(_TIME_WIDTH), "dim"))
+    if depth:
+        spans.append(("  " * depth + "└ ", "dim"))
+    else:
+        spans += [(glyph(link.state), style(link.state)), (" ", "")]
+    emphasis = {"cause": "bold", "outcome": style(link.state)}.get(link.role, "")
+    return wrap_briefly(canvas, *spans, (link.sentence, emphasis), hang=measure(spans))
+
+
+def draw_fix(fix: Problem, keys: Sequence[tuple[str, str]], canvas: Canvas) -> list[Line]:
+    """Draw a remedy in full, its command, and the (key, label) pairs that apply or copy it."""
+    lines: list[Line] = []
+    label = "Fix  "
+    for paragraph in fix.remedy.splitlines():
+        lines += wrap(canvas, (" " * len(label) if lines else label, "bold"), paragraph.strip(), hang=len(label))
+    margin = " " * len(label)
+    lines += wrap_fact(canvas, margin, EFFECTS.get(fix.effect, ""), "yellow")
+    if fix.command and fix.command not in fix.remedy:
+        first, *rest = command(canvas, fix.command, indent=len(label))
+        lines += [(("See  " if fix.effect == "reads" else "Run  ", "dim"), *first[1:]), *rest]
+    buttons = [span for key, text in keys for span in (("  ", ""), (f" {key} ", "reverse cyan"), (f" {text}", "bold"))]
+    if lines and fix.command and measure(lines[-1]) + measure(buttons) <= canvas.width:
+        lines[-1] = (*lines[-1], (" " * (canvas.width - measure(lines[-1]) - measure(buttons)), ""), *buttons)
+    elif buttons:
+        lines.append(canvas.fit(margin, *buttons[1:]))
+    return lines
+
+
+def draw_rule(title: str, canvas: Canvas, note: str = "") -> Line:
+    """Draw the heading of a section, with a dimmed note at its right end."""
+    end = f" {note}" if note else ""
+    return canvas.fit((f"{title} ", "bold"), ("─" * (canvas.width - len(title) - 1 - len(end)) + end, "dim"))
+
+
+def draw_evidence(chain: CausalChain, link: ChainLink, canvas: Canvas, *, is_cut: bool) -> list[Line]:
+    """Draw what a link is based on. `is_cut` means that the chain could not show its whole sentence.
+
+    The evidence for a cause includes what it did to the nodes.
+    """
+    lines = [draw_rule("Evidence", canvas, link.finding.code if link.finding else "")]
+    if link.trace is not None:
+        lines += wrap(canvas, *draw_hops(link.trace, unicode=canvas.unicode))
+        lines += _draw_facts(describe_untested(link.trace), canvas)
+    facts = [link.sentence] if is_cut else []
+    facts += link.evidence
+    if link.role == "cause":
+        facts += (fact for other in chain.links if other.role == "node" for fact in other.evidence)
+    return lines + _draw_facts(dict.fromkeys(facts), canvas)
+
+
+def _draw_facts(facts: Iterable[str], canvas: Canvas) -> list[Line]:
+    return [line for fact in facts for line in wrap_fact(canvas, "· ", fact)]

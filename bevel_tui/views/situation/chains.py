@@ -1,0 +1,222 @@
+"""Tell the story of each cause: what changed or broke, which nodes that affects, and what it means for the clients.
+
+The diagnosis has a finding for every object on the way. A chain keeps a few links, and the rest becomes their evidence.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.rules.outages import OUTAGE
+from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence
+from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.kubernetes.changed_objects import CREATED, DELETED, describe_fields, name_object
+from bevel_tui.records.objects import parse_time
+from bevel_tui.records.problem import Problem
+from bevel_tui.records.snapshot import ChangedObject, Snapshot
+from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.views.drawing import find_worst
+from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
+from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.situation.causes import MarkedCause, is_expected
+from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, Situation
+from bevel_tui.views.situation.node_marks import is_about_node
+from bevel_tui.views.situation.periods import convert_time, find_failure_time
+from bevel_tui.views.state_labels import CAUSE, SUSPECT
+
+#: findings about these kinds only repeat that a node does not respond
+_SYMPTOM_KINDS = frozenset({"Ledger", "Host", "Service"})
+_MAX_EVENTS = 4
+#: nodes whose names take more characters are only counted
+_LONGEST_NAMES = 45
+#: the node labels that can complete "the node is"
+_ADJECTIVES = frozenset({"unreachable", "isolated", "behind", "ahead", "stalled", "faulty", "suspected", "lost"})
+_KEEP_WATCHING = "The checks repeat automatically. If this persists, test every connection with `bevel-tui check`."
+_CLIENT_ANSWERS = {"yes": "can", "no": "cannot", "unknown": "may be unable to"}
+_MEMBER_ANSWERS = {"yes": "counts", "no": "is missing", "unknown": "could not be checked"}
+
+
+def list_cluster_chains(snapshot: Snapshot, diagnosis: Diagnosis) -> list[CausalChain]:
+    """Return the chains for a snapshot without networks, in which there is no ledger to lead to."""
+    chains = []
+    for roots in group_by_cause(diagnosis.roots):
+        mark = CAUSE if roots[0].severity == "error" else roots[0].severity
+        chains.append(_start_chain(snapshot, diagnosis, roots, mark))
+    return chains
+
+
+def list_chains(
+    snapshot: Snapshot, diagnosis: Diagnosis, health: Health, situation: Situation, causes: Sequence[MarkedCause]
+) -> list[CausalChain]:
+    """Return a network's causes, followed by its warnings. `situation` must have everything but its chains."""
+    suspects = [cause.location.finding for cause in causes if cause.mark == SUSPECT]
+    chains = []
+    for roots in group_by_cause(diagnosis.roots):
+        mark = CAUSE if roots[0].severity == "error" else roots[0].severity
+        if any(root in suspects for root in roots):
+            mark = SUSPECT
+        elif is_expected(roots[0], situation.state):
+            mark = "waiting"
+        chain = _start_chain(snapshot, diagnosis, roots, mark)
+        if not chain.is_warning:
+            effects = _follow_cause(snapshot, diagnosis, health, situation, roots)
+            chain = replace(chain, links=(*chain.links, *effects))
+        chains.append(chain)
+    if situation.state.name in ("down", "degraded", "unknown") and all(chain.is_warning for chain in chains):
+        chains.append(_describe_unexplained(snapshot, health, situation))
+    return sorted(chains, key=lambda chain: chain.is_warning)
+
+
+def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Finding], mark: str) -> CausalChain:
+    root = roots[0]
+    fix = describe_cause(diagnosis, roots)
+    if root.facts.owner_command and root.advice.command:
+        fix = replace(fix, command=root.facts.owner_command.bind(root.advice.command.access).render(), effect="changes")
+    sentence = fix.cause
+    change = _find_change(snapshot, root)
+    time = convert_time(snapshot, root.cluster, parse_time(change.when)) if change else None
+    if change and root.code == "CHANGED":
+        sentence = describe_manual_change(change)
+    elif fix.change:
+        sentence = f"{sentence.removesuffix('.')}: {fix.change}."
+    if len(roots) > 1 and root.code != "WL-ZERO":
+        sentence += f" This affects {describe_locations(roots)}."
+    subject = _get_subject(root)
+    places = [f"Location: {place}" for place in fix.places]
+    evidence = (*fix.details, *fix.evidence, *_list_events(snapshot, subject), *places)
+    link = ChainLink(root.id, "cause", mark, sentence, subject, evidence, root, root.trace, time)
+    return CausalChain(tuple(roots), (link,), fix, is_warning=mark not in (CAUSE, SUSPECT))
+
+
+def _follow_cause(
+    snapshot: Snapshot, diagnosis: Diagnosis, health: Health, situation: Situation, roots: Sequence[Finding]
+) -> Iterator[ChainLink]:
+    root = roots[0]
+    consequences = [finding for one in roots for finding in list_consequences(diagnosis, one)]
+    nodes = [node for node in situation.nodes if node.cause in roots]
+    symptoms = [finding for finding in consequences if finding.code != OUTAGE]
+    others = [one for one in symptoms if not any(is_about_node(one, node) for node in situation.nodes)]
+    effects = [one for one in others if one.kind not in _SYMPTOM_KINDS and one.severity != "info"]
+    if effects:
+        first = effects[0]
+        yield ChainLink(
+            "effect", "effect", first.severity, get_short_cause(first), _get_subject(first), _quote(effects), first
+        )
+    is_repetition = root.facts.names_node or (root.kind == "Ledger" and root.code != OUTAGE)
+    if nodes and not (is_repetition and any(node.is_cause and node.has_ready_pod for node in nodes)):
+        yield _describe_nodes(snapshot, nodes, [one for one in symptoms if one not in effects])
+    needed = {str(state.node) for state in health.nodes if state not in health.tolerated}
+    reaches_ledger = any(finding.kind == "Ledger" for finding in (root, *consequences))
+    is_harmful = reaches_ledger or any(node.name in needed for node in nodes)
+    is_harmless = health.answer == "yes" and not health.blocked
+    if situation.state.is_about_ledger and (is_harmful or is_harmless):
+        yield from _describe_outcome(health, situation)
+
+
+def _describe_unexplained(snapshot: Snapshot, health: Health, situation: Situation) -> CausalChain:
+    sentence = "No cause has been found yet."
+    links = [ChainLink(f"unexplained/{situation.network}", "cause", "unknown", sentence, None, (situation.state.text,))]
+    nodes = [node for node in situation.nodes if not node.condition.is_working]
+    if nodes:
+        links.append(_describe_nodes(snapshot, nodes, ()))
+    remedy = _KEEP_WATCHING
+    if snapshot.unseen:
+        remedy = f"The kubeconfig has no context for these clusters: {', '.join(snapshot.unseen)}. {remedy}"
+    return CausalChain((), (*links, *_describe_outcome(health, situation)), Problem(sentence, remedy))
+
+
+def _describe_nodes(snapshot: Snapshot, nodes: Sequence[MarkedNode], symptoms: Sequence[Finding]) -> ChainLink:
+    state = find_worst(node.condition.state for node in nodes)
+    nodes = [node for node in nodes if node.condition.state == state]
+    names = join_names([node.name for node in nodes])
+    if len(nodes) > 1 and len(names) > _LONGEST_NAMES:
+        names = f"{len(nodes)} nodes in {join_names(dict.fromkeys(node.step.cluster for node in nodes), most=3)}"
+    words = ", ".join(dict.fromkeys(node.condition.words for node in nodes))
+    verb = "is" if len(nodes) == 1 else "are"
+    if state == "unknown":
+        sentence = f"{names} could not be checked."
+    elif not any(node.has_ready_pod for node in nodes):
+        sentence = f"{names} {verb} down ({words})."
+    elif words in _ADJECTIVES:
+        sentence = f"{names} {verb} {words}."
+    else:
+        sentence = f"{names} {verb} not working ({words})."
+    evidence = list(_quote(symptoms))
+    for node in nodes:
+        reason = node.condition.reason or node.condition.words
+        evidence.append(reason if node.name in reason else f"{node.name}: {reason}")
+    first = nodes[0]
+    for pod in first.pods:
+        evidence += _list_events(snapshot, ScreenSubject(first.step.cluster, "Pod", pod.namespace, pod.name))
+    return ChainLink(
+        "nodes", "node", state, sentence, first.workload, tuple(evidence), time=find_failure_time(snapshot, nodes)
+    )
+
+
+def _describe_outcome(health: Health, situation: Situation) -> Iterator[ChainLink]:
+    outage = situation.open_outage
+    start = outage.start if outage and outage.is_start_known and situation.state.name == "down" else None
+    for meter in situation.quorums:
+        if meter.answer == "no" and meter.is_short:
+            scope = f" for {join_names(meter.scopes, most=2)}" if meter.scopes else ""
+            members = tuple(f"{name} {_MEMBER_ANSWERS[answer]}." for name, answer in meter.members)
+            yield ChainLink(
+                "quorum", "effect", "failed", f"{meter.title} has lost its quorum{scope}.", None, members, time=start
+            )
+            break
+    evidence = []
+    for name, verdict in health.organizations.items():
+        reason = f": {verdict.reason}" if verdict.reason else ""
+        evidence.append(f"Clients of {name} {_CLIENT_ANSWERS[verdict.answer]} send transactions{reason}.")
+    state, sentence = _name_victims(health, situation)
+    yield ChainLink("outcome", "outcome", state, sentence, None, tuple(evidence) or (situation.state.text,), time=start)
+
+
+def _name_victims(health: Health, situation: Situation) -> tuple[str, str]:
+    if health.blocked and situation.state.name != "unknown":
+        return "failed", f"Clients of {join_names(health.blocked, most=3)} cannot send transactions."
+    if health.is_joined or health.answer == "no":
+        return "failed" if health.answer == "no" else "warning", f"{situation.state.sentence}."
+    if health.answer == "yes":
+        return "ok", "The ledger still accepts transactions."
+    if situation.open_outage:
+        return "unknown", "The ledger was down, and has not been seen to recover."
+    return "unknown", "It is unknown whether clients can send transactions."
+
+
+def _get_subject(finding: Finding) -> ScreenSubject:
+    return ScreenSubject(finding.cluster, finding.kind, finding.namespace, finding.name)
+
+
+def _quote(findings: Iterable[Finding]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(line for finding in findings for line in (finding.cause, *list_new_evidence(finding))))
+
+
+def _list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[str]:
+    """Return an object's latest warning events."""
+    cluster = snapshot.cluster(subject.cluster)
+    events = []
+    for event in cluster.of("Event") if cluster else ():
+        about = event.subject
+        if event.type == "Warning" and (about.kind, about.namespace or None, about.name) == subject[1:]:
+            events.append(event)
+    events.sort(key=lambda event: event.last_seen_at or 0.0)
+    return list(dict.fromkeys(f"Event {event.reason}: {event.message}" for event in events[-_MAX_EVENTS:]))
+
+
+def _find_change(snapshot: Snapshot, root: Finding) -> ChangedObject | None:
+    cluster = snapshot.cluster(root.cluster)
+    for change in cluster.changed if cluster and root.code in ("CHANGED", "WL-ZERO") else ():
+        if (change.kind, change.namespace or None, change.name) == (root.kind, root.namespace, root.name):
+            return change
+    return None
+
+
+def describe_manual_change(change: ChangedObject) -> str:
+    """Describe a manual change in a sentence that does not go out of date."""
+    means = f"with {change.by}" if change.by else "manually"
+    if change.fields in ((CREATED,), (DELETED,)):
+        return f"{name_object(change)} was {'created' if change.fields == (CREATED,) else 'deleted'} {means}."
+    return f"{name_object(change)} was changed {means} ({describe_fields(change)})."

@@ -1,0 +1,79 @@
+"""Build each network's `Situation` from a snapshot, its diagnosis and the previous situation. Everything here is pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.records.findings import Diagnosis
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.views.network_state import evaluate_networks
+from bevel_tui.views.one_network import select_network
+from bevel_tui.views.situation.causes import mark_causes
+from bevel_tui.views.situation.chains import list_chains
+from bevel_tui.views.situation.meters import list_meters
+from bevel_tui.views.situation.model import CausalChain, ChainLink, Situation
+from bevel_tui.views.situation.node_marks import mark_nodes
+from bevel_tui.views.situation.periods import add_periods
+from bevel_tui.views.situation.place_marks import mark_links, mark_places
+
+
+def evaluate_situations(
+    snapshot: Snapshot,
+    diagnosis: Diagnosis,
+    previous: Mapping[str, Situation] | None = None,
+    *,
+    is_asking: bool = False,
+) -> dict[str, Situation]:
+    """Return the situation of each network, by name. For `is_asking`, see `evaluate_networks`."""
+    situations = {}
+    for network in snapshot.networks:
+        selection = select_network(snapshot, diagnosis, network.name)
+        situations[network.name] = _evaluate(*selection, (previous or {}).get(network.name), is_asking=is_asking)
+    return situations
+
+
+def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | None, *, is_asking: bool) -> Situation:
+    network = snapshot.networks[0]
+    seen = [network.name] if previous and previous.state.name != "absent" else []
+    state = evaluate_networks(snapshot, diagnosis, is_asking=is_asking, seen=seen)[network.name]
+    health = evaluate_health(snapshot, network)
+    causes = list(mark_causes(snapshot, diagnosis, network, state))
+    nodes = tuple(mark_nodes(snapshot, diagnosis, network, causes))
+    places = mark_places(snapshot, causes, nodes)
+    situation = Situation(
+        network.name,
+        state,
+        snapshot.taken,
+        clients={name: verdict.answer for name, verdict in health.organizations.items()},
+        quorums=list_meters(health),
+        nodes=nodes,
+        places=places,
+        links=mark_links(snapshot, health, causes, places),
+    )
+    situation = add_periods(situation, previous, snapshot, network)
+    chains = list_chains(snapshot, diagnosis, health, situation, causes)
+    return replace(situation, chains=tuple(_date_links(chain, situation, previous) for chain in chains))
+
+
+def _date_links(chain: CausalChain, current: Situation, previous: Situation | None) -> CausalChain:
+    """Give the links that appeared during an observed incident that time, and keep the times that links already have.
+
+    A cause is often diagnosed after its effect. That is not when it happened, so it then gets no time.
+    """
+    known: dict[str, float | None] = {}
+    for earlier in previous.chains if previous else ():
+        if earlier.key == chain.key:
+            known = {link.key: link.time for link in earlier.links}
+    is_observed = current.onset is not None and current.onset.is_exact and bool(chain.roots)
+    links: list[ChainLink] = []
+    latest = current.taken
+    for link in reversed(chain.links):
+        time = link.time
+        if time is None and link.state not in ("ok", "unknown"):
+            time = known.get(link.key, current.taken if is_observed else None)
+            time = time if time is not None and time <= latest else None
+        latest = min(latest, time or latest)
+        links.insert(0, replace(link, time=time))
+    return replace(chain, links=tuple(links))

@@ -1,0 +1,34 @@
+"""Turn the quorums that `Health` counted into meters."""
+
+from __future__ import annotations
+
+from bevel_tui.diagnosis.health.model import Answer, Health, QuorumCount
+from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum
+from bevel_tui.views.situation.model import QuorumMeter
+
+
+def list_meters(health: Health) -> tuple[QuorumMeter, ...]:
+    """Return a meter for each quorum. Channels and contracts with the same count share one."""
+    scopes: dict[QuorumMeter, list[str]] = {}
+    for count in health.quorums:
+        service = count.service
+        members = [_count_member(part, count) for part in service.quorum.parts]
+        for voter in service.unknown_voters:
+            members.append((voter, "unknown"))
+        title = "Ordering" if service.channel else "Consensus"
+        if service.kind == "endorsement":
+            title = "Endorsing"
+        needed = service.quorum.needed + len(service.unknown_voters)
+        if members:
+            names = scopes.setdefault(QuorumMeter(title, (), tuple(members), needed, count.answer), [])
+            names += filter(None, [service.contract or service.channel])
+    return tuple(meter._replace(scopes=tuple(dict.fromkeys(names))) for meter, names in scopes.items())
+
+
+def _count_member(part: NodeQuorum | LedgerNode, count: QuorumCount) -> tuple[str, Answer]:
+    quorum = NodeQuorum(1, (part,))
+    organizations = dict.fromkeys(node.organization for node in quorum.list_nodes())
+    name = str(part) if isinstance(part, LedgerNode) else "+".join(organizations) or "partner"
+    if not quorum.is_met(count.possible):
+        return name, "no"
+    return name, "yes" if organizations and quorum.is_met(count.working) else "unknown"

@@ -1,0 +1,88 @@
+"""Follow incidents and outages from one situation to the next.
+
+Only a confirmed state opens or closes them. If the start was not observed, it is the earliest time that the pods or the
+latest block prove, and views say "at least".
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.views.situation.model import MarkedNode, Onset, Outage, Situation
+
+#: a start counts as observed if the network was seen to work at most this many seconds earlier
+_LONGEST_GAP = 60.0
+
+
+def convert_time(snapshot: Snapshot, cluster_name: str, time: float | None) -> float | None:
+    """Convert a time from a cluster's clock to this machine's."""
+    cluster = snapshot.cluster(cluster_name)
+    if time is None or cluster is None:
+        return None
+    return min(snapshot.taken, time - (cluster.access.skew or 0.0))
+
+
+def find_failure_time(snapshot: Snapshot, nodes: Sequence[MarkedNode]) -> float | None:
+    """Return since when none of these nodes has been ready, or None unless all their pods show it."""
+    times = []
+    for node in nodes:
+        pods = [pod for pod in node.pods if not pod.has_ended]
+        if not pods or any(pod.is_ready for pod in pods):
+            return None
+        for pod in pods:
+            time = convert_time(snapshot, node.step.cluster, pod.condition("Ready").changed_at or pod.created_at)
+            if time is None:
+                return None
+            times.append(time)
+    return max(times, default=None)
+
+
+def add_periods(current: Situation, previous: Situation | None, snapshot: Snapshot, network: NetworkFacts) -> Situation:
+    """Return `current` with the incident and the outages that continue from `previous`, or begin now."""
+    previous = previous or current
+    state = current.state
+    now = current.taken
+    is_working = state.name == "running" or evaluate_health(snapshot, network).answer == "yes"
+    outages = list(previous.outages)
+    if previous.open_outage and (is_working or not state.has_nodes):
+        outages[-1] = outages[-1]._replace(end=now)
+    elif previous.open_outage and state.name == "down":
+        outages[-1] = outages[-1]._replace(last_seen=now)
+    elif state.name == "down":
+        outages.append(_open_outage(current, previous, snapshot, network))
+    onset = previous.onset if state.has_nodes and state.name != "running" else None
+    if onset is None and state.name in ("down", "degraded"):
+        failed_at = find_failure_time(snapshot, [node for node in current.nodes if node.condition.state == "failed"])
+        start = outages[-1].start if state.name == "down" else max(failed_at or now, previous.healthy_at)
+        onset = Onset(start, start - previous.healthy_at <= _LONGEST_GAP)
+    # Before the first checks have finished, an old fault may merely not have been found yet.
+    is_checked = bool(snapshot.checks)
+    return replace(
+        current,
+        onset=onset,
+        outages=tuple(outages),
+        worked_at=now if is_checked and is_working else previous.worked_at,
+        healthy_at=now if is_checked and state.name == "running" else previous.healthy_at,
+    )
+
+
+def _open_outage(current: Situation, previous: Situation, snapshot: Snapshot, network: NetworkFacts) -> Outage:
+    health = evaluate_health(snapshot, network)
+    starts = [current.taken]
+    names = {str(state.node) for state in health.failed_nodes}
+    nodes = [node for node in current.nodes if node.name in names]
+    failed_at = find_failure_time(snapshot, nodes)
+    may_have_voted = any(state.is_only_unready for state in health.failed_nodes)
+    if failed_at is not None and len(nodes) == len(names) and not may_have_voted:
+        starts.append(max(failed_at, previous.worked_at))
+    shape = read_shape(network.document)
+    readings = [figures for state in health.nodes for figures in state.figures if figures.height]
+    block_times = [one.asked - one.block_age for one in readings if one.block_age is not None and one.asked]
+    if health.is_consensus_down and block_times and shape and shape.metrics and shape.metrics.block_period:
+        starts.append(max(block_times) + shape.metrics.longest_pause)
+    start = max([min(starts), *(outage.end or 0.0 for outage in previous.outages[-1:])])
+    return Outage(start, current.taken, is_start_known=start - previous.worked_at <= _LONGEST_GAP)

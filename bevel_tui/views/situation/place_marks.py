@@ -1,0 +1,55 @@
+"""Mark the parts of the map that are not nodes: clusters, organizations, gateways, DNS names and links."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links
+from bevel_tui.diagnosis.health.model import Direction, Health
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.views.checks import find_links
+from bevel_tui.views.drawing import AFFECTED, CONNECTED, find_worst
+from bevel_tui.views.situation.causes import MarkedCause
+from bevel_tui.views.situation.model import MapPlace, MarkedNode
+from bevel_tui.views.state_labels import CAUSE
+
+
+def mark_places(snapshot: Snapshot, causes: Sequence[MarkedCause], nodes: Sequence[MarkedNode]) -> dict[MapPlace, str]:
+    """Return the marks of the causes that no node carries. A gateway is ok if it accepted every test connection."""
+    marks: list[tuple[MapPlace, str]] = []
+    for check in snapshot.checks:
+        if check.id == "tcp-connect" and check.status in ("ok", "failed"):
+            marks.append((MapPlace("gateway", check.cluster), "ok" if check.status == "ok" else AFFECTED))
+    carried = [node.cause for node in nodes if node.is_cause or node.condition.is_working]
+    for location, mark in causes:
+        if location.part not in ("nodes", "link") and location.finding not in carried:
+            marks.append((MapPlace(location.part, location.cluster, location.organization), mark))
+    places: dict[MapPlace, str] = {}
+    for place, mark in marks:
+        places[place] = find_worst((mark, places.get(place, mark)))
+    return places
+
+
+def mark_links(
+    snapshot: Snapshot, health: Health, causes: Sequence[MarkedCause], places: Mapping[MapPlace, str]
+) -> dict[Direction, str]:
+    """Return the marks of the links between clusters.
+
+    Only a test from a pod earns a tick, because the nodes' open connections survive when a gateway or DNS name breaks.
+    """
+    links = {link: CONNECTED for link, state in evaluate_cluster_links(snapshot).items() if state == "ok"}
+    links |= find_links(snapshot.checks)
+    links |= dict.fromkeys(health.cuts, "failed")
+    faulty = {location.cluster for location, mark in causes if mark == CAUSE}
+    unreachable = {broken.state.cluster for broken in health.broken_links if broken.is_at_ingress}
+    for link, state in links.items():
+        is_explained = link in health.cuts and not faulty.isdisjoint(link)
+        if is_explained or (state in ("ok", CONNECTED) and link[1] in unreachable):
+            links[link] = AFFECTED
+    clusters = {state.cluster for state in health.nodes}
+    for place, mark in places.items():
+        if place.part in ("gateway", "name") and mark == CAUSE:
+            links |= {(start, place.cluster): AFFECTED for start in sorted(clusters - {place.cluster})}
+    for location, mark in reversed(causes):
+        links |= dict.fromkeys(sorted(location.links), mark)
+    return links

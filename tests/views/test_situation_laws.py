@@ -1,0 +1,118 @@
+"""Whatever has broken, the headline, the map, the node table, the incident page and the history tell one story."""
+
+import re
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
+from bevel_tui.network.save import dump
+from bevel_tui.plan.network_facts import build_network_facts
+from bevel_tui.records.snapshot_file import from_tree, load
+from bevel_tui.views.dashboard.changes import ChangeHistory
+from bevel_tui.views.dashboard.node_rows import list_node_rows
+from bevel_tui.views.dashboard.state_lines import draw_states
+from bevel_tui.views.drawing import draw
+from bevel_tui.views.local_findings import add_node_names
+from bevel_tui.views.network_drawings import describe_snapshot
+from bevel_tui.views.overview import overview
+from bevel_tui.views.situation.chains import list_cluster_chains
+from bevel_tui.views.situation.evaluate import evaluate_situations
+from bevel_tui.views.state_labels import CAUSE, strip_styles, style
+from bevel_tui.views.text_width import Canvas
+from tests.diagnosis.fixture_files import FILES, read
+from tests.diagnosis.ledger_snapshots import take
+
+STORED = sorted(Path(__file__).parents[1].rglob("*.json.gz"))
+
+
+def sample(paths, step):
+    """All of the paths, of which a default run takes every `step`-th."""
+    return [
+        pytest.param(path, id=f"{path.parent.name}-{path.stem}", marks=[pytest.mark.repeated] * bool(number % step))
+        for number, path in enumerate(paths)
+    ]
+
+
+def check_agreement(snapshot):
+    diagnosis = add_node_names(diagnose(snapshot), snapshot)
+    situations = evaluate_situations(snapshot, diagnosis)
+    chains = [chain for one in situations.values() for chain in one.chains] or list_cluster_chains(snapshot, diagnosis)
+    assert {root.id for chain in chains for root in chain.roots} == {root.id for root in diagnosis.roots}
+    if len(situations) != 1:
+        return None
+    (situation,) = situations.values()
+    rows = overview(snapshot, diagnosis)
+    drawing = describe_snapshot(snapshot, rows, situations)
+    table = list_node_rows(snapshot, rows, situations)
+    headline = strip_styles(draw_states(situations, snapshot.taken, Canvas(2000), menu_key="")[0])
+    on_map = [(box.name, node.state) for one in drawing.clusters for box in one.organizations for node in box.nodes]
+    assert sorted(on_map) == sorted((row.organization.place.organization, row.mark) for row in table)
+    for row in table:
+        name = re.escape(f"{row.organization.place.organization}/{row.name}")
+        if "DOWN" in headline and re.search(rf"{name} (is|are) not (ready|responding)", headline):
+            assert row.condition.state == "failed"
+        assert row.condition.words not in ("healthy", "leader") or row.mark in ("ok", "warning")
+    check_map(snapshot, situation, drawing)
+    check_page(situation, headline)
+    check_history(snapshot, diagnosis, situations, headline)
+    return situation
+
+
+def check_map(snapshot, situation, drawing):
+    has_cause = any(chain.links[0].state == CAUSE for chain in situation.chains)
+    for canvas in (Canvas(138, 12), Canvas(78, 4), Canvas(78, 3), Canvas(40, 2)) if situation.nodes else ():
+        spans = [span for line in draw(drawing, canvas).lines for span in line]
+        assert any("✗" in text and kind == style(CAUSE) for text, kind in spans) == has_cause, canvas
+    passed = {(check.vantage, check.cluster) for check in snapshot.checks if check.status == "ok"}
+    assert {link for link, mark in drawing.links.items() if mark == "ok"} <= passed
+
+
+def check_page(situation, headline):
+    outcomes = {link.state for chain in situation.chains for link in chain.links if link.role == "outcome"}
+    if "DOWN" in headline:
+        assert outcomes == {"failed"}
+    if "DEGRADED" in headline or "UNKNOWN" in headline:
+        assert situation.causes
+    if "HEALTHY" in headline:
+        assert not outcomes and all(node.condition.state != "failed" for node in situation.nodes)
+    if "Ledger accepts" in headline:
+        assert not any(meter.is_short for meter in situation.quorums)
+
+
+def check_history(snapshot, diagnosis, situations, headline):
+    history = ChangeHistory()
+    history.record(snapshot, situations)
+    entries = list(history.entries)
+    states = [entry.state for entry in entries if not entry.about.cluster]
+    assert states == ["failed"] * ("DOWN" in headline) + ["warning"] * ("DEGRADED" in headline)
+    history.record(snapshot, evaluate_situations(snapshot, diagnosis, situations))
+    assert list(history.entries) == entries
+
+
+@pytest.mark.parametrize("path", sample(STORED, 4))
+def test_views_agree_on_real_faults(path):
+    assert check_agreement(load(path)).nodes
+
+
+@pytest.mark.parametrize("path", sample(FILES, 12))
+def test_views_agree_on_the_fixtures_of_all_codes(path):
+    check_agreement(from_tree(read(path)["snapshot"]))
+
+
+@pytest.mark.parametrize("ledger", ["quorum", "corda", "corda-enterprise", "indy", "substrate"])
+def test_views_agree_on_the_other_ledgers(ledger):
+    network = api.load(f"{ledger}-two-clusters")
+    facts = build_network_facts(network, dump(network))
+    snapshot = take(facts, lambda node: "")
+    assert check_agreement(snapshot).state.name != "down"
+    empty = tuple(replace(one, objects={**one.objects, "Pod": ()}) for one in snapshot.clusters)
+    situation = check_agreement(replace(snapshot, clusters=empty))
+    assert situation.state.name == "down" and any(meter.is_short for meter in situation.quorums)
+    lost = str(read_shape(facts.document).nodes[0])
+    assert lost in [
+        node.name for node in check_agreement(take(facts, lambda node: "", lost=[lost])).nodes if node.is_cause
+    ]
