@@ -76,7 +76,7 @@ _ENTRIES = {
     ),
     "demo": _Entry(
         "?", "Take the tour", "Deploy, break and repair a simulated network",
-        ("Deploy a network to two simulated clusters and find the cause of a fault.",
+        ("Deploy a network to three simulated clusters and repair an outage.",
          "The tour takes a few minutes and needs no clusters or containers."),
     ),
 }  # fmt: skip

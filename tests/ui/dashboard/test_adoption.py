@@ -190,4 +190,4 @@ async def test_connections_are_tested_after_a_question() -> None:
             await pilot.pause(0.02)
         await pilot.pause(0.3)
         await settle(pilot)
-        assert pilot.app.screen.query_one("#below").current == "checks"
+        assert pilot.app.screen.heading == "Reachability"
