@@ -17,7 +17,7 @@ OWN_WORKERS = {
     "the mechanism itself": "activity.start_activity",
     "uses show_activity for the part that the user waits for": "clusters._switch_source ledger_screen.on_mount "
     "start._watch_networks overview_screen.on_mount",
-    "streams into a panel that says when it is still empty": "object_and_logs_screen._restart_logs log_pane._read_log pulse_panel.XX",
+    "streams into a panel that says when it is still empty": "object_and_logs_screen._restart_logs log_pane._read_log pulse_panel.draw",
     "nobody waits for it": "dialog.on_mount ledger_screen.on_mount settings._find_locks start._warm_up",
     "a run has its own screen": "session.__init__",
 }

@@ -21,8 +21,11 @@ from bevel_tui.ui.deployment.reachability_screen import ReachabilityScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.dashboard.node_rows import list_node_rows
+from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.host_rows import HostRow
 from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.state_labels import Line
+from bevel_tui.views.text_width import Canvas, wrap
 
 
 class WatchedReachability(ReachabilityScreen, NetworkScreen):
@@ -42,6 +45,9 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
         self._dashboard = dashboard
         self._workloads_by_host: dict[str, ScreenSubject | None] = {}
 
+    def on_mount(self) -> None:
+        self.set_interval(1, self._redraw_answer)  # the headline counts the seconds of an outage
+
     def redraw(self) -> None:
         super().redraw()
         panel = self.query_one(ReachabilityPanel)
@@ -54,8 +60,13 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
         self._workloads_by_host = {each.host: node.workload for node in nodes for each in node.endpoints if each.host}
         self.show_checks(snapshot.checks)
 
+    def draw_answer(self, canvas: Canvas, state: str, sentence: str) -> list[Line]:
+        """Keep the dashboard's headline above the summary, because the ledger's last check may be older than it."""
+        headlines = draw_states(self.source.situations, self.source.now, Canvas(canvas.width, 2), menu_key="")
+        return headlines[: self.app.size.height // 4] + wrap(canvas, canvas.sign(state), sentence)
+
     @on(Lines.Resized)
-    def _wrap_answer(self) -> None:
+    def _redraw_answer(self) -> None:
         self.show_checks(self._checks)
 
     @property

@@ -82,22 +82,14 @@ class ReachabilityScreen(BaseScreen):
         panel = self.query_one(ReachabilityPanel)
         panel.show_checks(checks, is_running=is_running, planned=planned)
         canvas = Canvas(max(20, self.app.size.width - 2))
-        rows_by_origin = panel.rows_by_origin
-        line = ledger(checks)
-        state, sentence = summarize_reachability(rows_by_origin, is_running=is_running)
-        badge = _BADGES.get(state, "")
-        if state == "failed" and line is not None and line.facts.get("joined") != "syncing":
-            state, badge = _FAULT_BADGES.get(line.facts.get("answer", ""), (state, badge))
-        has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
-        lines = draw_headline(canvas, state, sentence, badge=badge) + ledger_line(line, canvas, is_explained=has_failed)
-        lines += self.draw_notes(canvas)
+        lines = self.draw_answer(canvas, *summarize_reachability(panel.rows_by_origin, is_running=is_running))
         answer = self.query_one("#answer", Lines)
         answer.styles.height = len(lines)
         answer.show(lines)
 
-    def draw_notes(self, canvas: Canvas) -> list[Line]:
-        """Return the lines between the overall result and the matrix."""
-        return []
+    def draw_answer(self, canvas: Canvas, state: str, sentence: str) -> list[Line]:
+        """Return the lines above the matrix. `state` and `sentence` summarize the hostnames."""
+        raise NotImplementedError
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         return bool(self._checks) if action in ("every", "problems") else super().check_action(action, parameters)
@@ -150,10 +142,16 @@ class ReachScreen(ReachabilityScreen):
             self._available = available
             self.refresh_bindings()
 
-    def draw_notes(self, canvas: Canvas) -> list[Line]:
-        """Render the run's first problem and its progress, plus the network map if the terminal is large enough."""
+    def draw_answer(self, canvas: Canvas, state: str, sentence: str) -> list[Line]:
+        """Render the overall result and the Ledger line, plus the network map if the terminal is large enough."""
         view = self._checked.view
-        lines: list[Line] = []
+        rows_by_origin = self.query_one(ReachabilityPanel).rows_by_origin
+        line = ledger(view.checks)
+        badge = _BADGES.get(state, "")
+        if state == "failed" and line is not None and line.facts.get("joined") != "syncing":
+            state, badge = _FAULT_BADGES.get(line.facts.get("answer", ""), (state, badge))
+        has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
+        lines = draw_headline(canvas, state, sentence, badge=badge) + ledger_line(line, canvas, is_explained=has_failed)
         for problem in list_run_problems(view)[:1]:  # the map marks the affected nodes
             lines += draw_problem(problem, canvas, evidence=False)
         return lines + _count_started_nodes(view, canvas) + self._draw_links(canvas)

@@ -56,6 +56,7 @@ async def test_the_mouse_reaches_the_map_and_the_hostnames():
         await settle(pilot)
         await click_last(pilot, "2 Reachability ✗")
         assert pilot.app.focused.selected.host == "member-carrier-1.west.example.test"
+        await wait_for_text(pilot, "DEGRADED", "1 of 18 hostnames")
 
 
 async def test_labels_and_keys_follow_the_keymap():
