@@ -9,6 +9,8 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.gateways import external_dns
 from bevel_tui.network.model import Network
+from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.client_report import ClientReport
 from bevel_tui.records.errors import BevelError, Code
@@ -82,8 +84,8 @@ async def follow_client(network: Network, kubeconfig: str) -> AsyncGenerator[Cli
                 yield ClientReport.model_validate_json(line)
 
 
-async def set_partition(kubeconfig: str, *, is_cut: bool) -> None:
-    """Cut or restore all links between the clusters.
+async def set_partition(kubeconfig: str, *, is_cut: bool, isolated: str = "*") -> None:
+    """Cut or restore the links between the contexts that match `isolated` and all others.
 
     `kubeconfig` must belong to a sandbox, which can be running in another process.
     """
@@ -92,12 +94,31 @@ async def set_partition(kubeconfig: str, *, is_cut: bool) -> None:
             context.name: await stack.enter_async_context(await KubeClient.connect(context.name, kubeconfig))
             for context in read(kubeconfig).contexts
         }
-        await set_firewall(clients, "*", is_cut=is_cut)
+        await set_firewall(clients, isolated, is_cut=is_cut)
 
 
-async def stop_node(kubeconfig: str) -> str:
-    """Scale a ledger node to zero. The argument, result and errors are those of `break_something`."""
-    return await break_something(kubeconfig, turn=1)
+def choose_outage(network: Network) -> list[LedgerNode]:
+    """Return just enough of the last voters to break the quorum, or the last node if the ledger has no quorum."""
+    nodes = list(list_ledger_nodes(network))
+    quorum = next((service.quorum for service in list_services(network) if service.kind == "consensus"), None)
+    if quorum is None:
+        return nodes[-1:]
+    voters = [node for node in nodes if node in quorum.list_nodes()]
+    stopped: list[LedgerNode] = []
+    while voters and quorum.is_met(voters):
+        stopped.insert(0, voters.pop())
+    return stopped
+
+
+async def stop_ledger(network: Network, kubeconfig: str) -> None:
+    """Scale the nodes of `choose_outage` to zero, as a careless script would. `kubeconfig` must belong to a sandbox."""
+    contexts = {cluster.name: cluster.context for cluster in network.clusters}
+    for node in choose_outage(network):
+        async with await KubeClient.connect(contexts[node.cluster], kubeconfig) as client:
+            client.manager = "kubectl"
+            for workload in map(KubeObject, await client.list("apps/v1", "StatefulSet", node.namespace)):
+                if workload.annotations.get("meta.helm.sh/release-name") == node.release:
+                    await client.patch(workload.ref, {"spec": {"replicas": 0}})
 
 
 async def break_something(kubeconfig: str, turn: int = 0) -> str:

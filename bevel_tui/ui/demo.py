@@ -1,23 +1,25 @@
 """The guided demo, which adds a banner to the regular screens that explains each stage and which key to press next.
 
-The demo starts on the wizard's review step, one key press away from deploying. It then injects two faults. The first
-cuts the link between the clusters, and the user has to find the cause as in a real incident. The second stops a node,
-which the user repairs from the dashboard. `views.demo_guide` decides what comes next.
+The demo starts on the wizard's review step, one key press away from deploying. A sample client then keeps writing to
+the ledger through two faults. The first cuts off a cluster, which the ledger survives. The second stops the ledger, and
+the user repairs it from the dashboard. `views.demo_guide` decides what comes next.
 """
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Callable, Mapping
+from contextlib import suppress
 from dataclasses import replace
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, ClassVar, Protocol
 
 from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import close_screens_above
-from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.widgets.dialog import show_errors
@@ -27,6 +29,7 @@ from bevel_tui.views import demo_guide
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.records.client_report import ClientReport
     from bevel_tui.ui.deployment.session import Deployment, Session
     from bevel_tui.ui.wizard.session import Setup
     from bevel_tui.views.network_state import StateName
@@ -35,25 +38,39 @@ if TYPE_CHECKING:
 _RECOVERY_SECONDS = 45.0
 
 
+class DemoSandbox(Protocol):
+    """The functions of `sandbox.practice` that the demo uses, since screens cannot import the sandbox."""
+
+    async def start_client(self, network: Network, kubeconfig: str) -> None: ...
+
+    def follow_client(self, network: Network, kubeconfig: str) -> AsyncIterator[ClientReport]: ...
+
+    async def set_partition(self, kubeconfig: str, *, is_cut: bool, isolated: str) -> None: ...
+
+    async def stop_ledger(self, network: Network, kubeconfig: str) -> None: ...
+
+
 class DemoApp(BevelApp):
     """The application for the guided demo.
 
-    `answers` prefills the wizard. The callbacks all get the sandbox's kubeconfig. `set_partition` also gets whether to
-    cut the link between the clusters, and `build_dashboard` the network.
+    `answers` prefills the wizard. `build_dashboard` gets the deployed network and the sandbox's kubeconfig.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", id="demo.next", tooltip="Continue the demo", priority=True)
     ]
-    DEFAULT_CSS = "#guide { height: auto; padding: 0 1; background: $primary; color: $background; text-style: bold; }"
+    DEFAULT_CSS = """
+    #guide { height: auto; padding: 0 1; background: $primary; color: $background; text-style: bold; }
+    #client { height: 1; padding: 0 1; background: $panel; text-wrap: nowrap; text-overflow: ellipsis; }
+    #client.failing { background: $error; color: $background; text-style: bold; }
+    """
 
     def __init__(
         self,
         setup: Setup,
         answers: Network,
         *,
-        set_partition: Callable[[str, bool], Awaitable[None]],
-        stop_node: Callable[[str], Awaitable[object]],
+        sandbox: DemoSandbox,
         build_dashboard: Callable[[Network, str], DashboardScreen],
         theme: str | None = None,
         keymap: Mapping[str, str] | None = None,
@@ -61,14 +78,14 @@ class DemoApp(BevelApp):
         self._start = StartScreen(setup, clusters=False)
         super().__init__(self._start, theme=theme, keymap=keymap)
         self._answers = answers
-        self._set_partition = set_partition
-        self._stop_node = stop_node
+        self._sandbox = sandbox
         self._build_dashboard = build_dashboard
         #: The latest deployment to simulated clusters. Faults are never injected anywhere else.
         self._deployment: Deployment | None = None
         self._progress = demo_guide.DemoProgress()
         self._recovery_deadline = 0.0
         self.guide = demo_guide.ANSWERING
+        self.client_report: ClientReport | None = None
 
     def on_ready(self) -> None:
         self._start.rehearse(self._answers)
@@ -101,10 +118,6 @@ class DemoApp(BevelApp):
 
     def _update_progress(self) -> None:
         self._progress.has_stopped_node |= self._is_node_stopped()
-        is_reading_cause = isinstance(self.screen, FindingScreen) and self.screen.finding.code == "NET-PARTITION"
-        has_tested_links = any(screen.source.link_tests.has_failure for screen in self._list_dashboards())
-        if self._progress.firewall == "hidden" and (is_reading_cause or has_tested_links):
-            self._progress.firewall = "found"
         is_recovering = self.guide.move in ("show-dashboard", "redeploy") and not self._is_node_stopped()
         if not is_recovering:
             self._recovery_deadline = self.clock() + _RECOVERY_SECONDS
@@ -149,12 +162,30 @@ class DemoApp(BevelApp):
         if guide != self.guide:
             self.guide = guide
             self.screen.refresh_bindings()
+        if not self.screen.query("#guide") and (self.screen is not self._start or guide.move):
+            for body in self.screen.query("#body"):
+                body.mount(Static(id="guide"), Static(id="client", markup=False), before=0)
         for banner in self.screen.query("#guide").results(Static):
             if banner.content != guide.banner:
                 banner.update(guide.banner)
-            return
-        for body in self.screen.query("#body") if self.screen is not self._start or guide.move else ():
-            body.mount(Static(guide.banner, id="guide"), before=0)
+        for line in self.screen.query("#client").results(Static):
+            self._show_client(line)
+
+    def _show_client(self, line: Static) -> None:
+        report = self.client_report
+        line.display = report is not None
+        if report is not None:
+            text = demo_guide.format_client_line(report)
+            line.set_class(bool(report.error), "failing")
+            if line.content != text:
+                line.update(text, layout=False)
+
+    async def _follow_client(self, network: Network, kubeconfig: str) -> None:
+        with suppress(ApiError, BevelError):  # the sandbox stops if the user chooses other clusters
+            await self._sandbox.start_client(network, kubeconfig)
+            async for report in self._sandbox.follow_client(network, kubeconfig):
+                self.client_report = report
+        self.client_report = None
 
     # ------------------------------------------------------------ Ctrl+N
 
@@ -173,21 +204,16 @@ class DemoApp(BevelApp):
 
     async def _make_move(self, deployment: Deployment) -> None:
         kubeconfig = str(deployment.options.kubeconfig)
-        match self._choose_guide().move:
-            case "cut":
-                await self._set_partition(kubeconfig, True)
-                self._progress.firewall = "hidden"
+        match move := self._choose_guide().move:
+            case "cut" | "reconnect":
+                isolated = deployment.network.clusters[-1].context if move == "cut" else "*"
+                await self._sandbox.set_partition(kubeconfig, is_cut=move == "cut", isolated=isolated)
+                self._progress.firewall = "cut" if move == "cut" else "removed"
                 dashboard = await self._show_dashboard(deployment)
                 dashboard.forget_link_tests()
-                dashboard.action_tab("nodes")  # the Findings tab would give the cause away
-            case "reconnect":
-                await self._set_partition(kubeconfig, False)
-                self._progress.firewall = "removed"
-                dashboard = await self._show_dashboard(deployment)
-                dashboard.forget_link_tests()
-                dashboard.action_tab("nodes")
+                dashboard.follow_findings()
             case "stop-node":
-                await self._stop_node(kubeconfig)
+                await self._sandbox.stop_ledger(deployment.network, kubeconfig)
                 dashboard = await self._show_dashboard(deployment)
                 dashboard.follow_findings()
             case "redeploy":
@@ -206,7 +232,9 @@ class DemoApp(BevelApp):
         if dashboards:
             close_screens_above(self, dashboards[0])
             return dashboards[0]
-        dashboard = self._build_dashboard(deployment.network, str(deployment.options.kubeconfig))
+        kubeconfig = str(deployment.options.kubeconfig)
+        self.run_worker(self._follow_client(deployment.network, kubeconfig), group="client", exclusive=True)
+        dashboard = self._build_dashboard(deployment.network, kubeconfig)
         await self.push_screen(dashboard)
         return dashboard
 

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
+from bevel_tui.network.fatal_losses import find_critical_clusters
 from bevel_tui.network.load import parse
 from bevel_tui.platforms.registry import PLATFORMS
 from tests.docs.pages import PAGES, ROOT
@@ -44,9 +45,10 @@ def test_every_page_is_reachable_from_the_readme() -> None:
     assert [str(page.relative_to(ROOT)) for page in PAGES if page not in seen] == []
 
 
-def test_the_preset_in_the_readme_can_be_planned() -> None:
+def test_the_preset_in_the_readme_can_be_planned_and_survives_the_loss_of_a_cluster() -> None:
     (preset,) = re.findall(r"```yaml\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), flags=re.DOTALL)
-    assert {step.cluster for step in api.plan(parse(preset)).steps} == {"east", "west"}
+    assert {step.cluster for step in api.plan(parse(preset)).steps} == {"east", "west", "north"}
+    assert find_critical_clusters(parse(preset)) == {}
 
 
 def test_the_readme_and_the_wizard_agree_about_ledgers() -> None:

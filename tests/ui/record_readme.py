@@ -1,7 +1,7 @@
 """Record the README's animation: `python -m tests.ui.record_readme [FILE]`.
 
-The real program runs against simulated clusters, driven by key presses. Only the timing is edited, and a caption is added
-below the screen.
+The real program runs against simulated clusters, driven by key presses. Only the timing is edited, and two lines are
+added below the screen: the sample client's latest report, and a caption.
 """
 
 from __future__ import annotations
@@ -18,16 +18,24 @@ from rich.segment import Segment
 from rich.style import Style
 
 from bevel_tui.cli.setup import build_wizard
-from bevel_tui.sandbox.practice import stop_node
+from bevel_tui.network.fatal_losses import find_critical_clusters
+from bevel_tui.network.model import Network
+from bevel_tui.records.client_report import ClientReport
+from bevel_tui.sandbox.practice import follow_client, set_partition, start_client, stop_ledger
 from bevel_tui.sandbox.process import start
+from bevel_tui.tasks import stop_tasks
 from bevel_tui.ui.app import BevelApp
+from bevel_tui.views.demo_guide import format_client_line
 from tests.ui.deploy_user import TIMEOUT_SECONDS, Person
 from tests.ui.picture import RECORDING, Frame, animate
-from tests.ui.snapshot import picture, read_lines, running, settle
+from tests.ui.snapshot import keep_picture, picture, read_lines, running, settle
 
 WIDTH, HEIGHT = 100, 32
 SPEED = 5.0
-TITLE = "bevel-tui deploys a Fabric network to two simulated clusters, checks it, and repairs a fault"
+TITLE = "bevel-tui deploys a Besu network to three simulated clusters, and explains and repairs an outage"
+CONTEXTS = ["east", "west", "north"]
+_WRITING = Style(color="#9ece6a")
+_FAILING = Style(color="#12151c", bgcolor="#f7768e", bold=True)
 _CAPTION = Style(color="#12151c", bgcolor="#d5d9e6", bold=True)
 
 
@@ -38,11 +46,19 @@ class Recorder(Person):
         super().__init__(app, pilot)
         self.frames: list[Frame] = []
         self.caption = ""
+        self.client = ClientReport()
+
+    async def watch_client(self, network: Network, kubeconfig: str) -> None:
+        await start_client(network, kubeconfig)
+        async for report in follow_client(network, kubeconfig):
+            self.client = report
 
     async def capture(self, seconds: float) -> Frame:
         await settle(self.pilot)
         caption = [Segment(self.caption.center(WIDTH), _CAPTION)]
-        return Frame([*read_lines(self.app), [], caption], seconds)
+        client = format_client_line(self.client) if self.client.write else ""
+        client_line = [Segment(client.center(WIDTH), _FAILING if self.client.error else _WRITING)]
+        return Frame([*read_lines(self.app), client_line, caption], seconds)
 
     async def show(self, seconds: float, *words: str, after: str = "") -> None:
         """Press the key `after`, wait for the words, and show that screen for `seconds`."""
@@ -50,6 +66,14 @@ class Recorder(Person):
         await self.sees(*words)
         await asyncio.sleep(0.5)  # some panels redraw on a timer
         self.frames.append(await self.capture(seconds))
+        keep_picture(self.app, f"recording-{len(self.frames):02}")
+
+    async def show_live(self, count: int, *words: str, after: str = "") -> None:
+        """Like `show`, but for a screen that moves: add `count` frames of one second, taken two seconds apart."""
+        await self.show(1, *words, after=after)
+        for _ in range(count - 1):
+            await asyncio.sleep(1.5)
+            await self.show(1)
 
     async def film(self, seconds: int, *, until: str) -> None:
         """Film the screen until a text appears, as a time lapse of `seconds` with two frames per second."""
@@ -63,53 +87,74 @@ class Recorder(Person):
 
 
 async def answer_wizard(user: Recorder) -> None:
-    user.caption = "1/6  Choose Kubernetes contexts"
-    await user.show(1.5, "New network")
+    user.caption = "Choose clusters and a ledger, and the wizard proposes a network"
+    await user.sees("New network")
     await user.presses("enter")
     await user.until(lambda: picture(user.app).count("● ready") == 3, "three ready clusters")
-    await user.show(1)
-    await user.show(0.6, after="space")
-    await user.show(0.4, after="down")
-    await user.show(1.5, "2 of 3 selected", after="space")
-    user.caption = "2/6  Choose a ledger and a gateway"
-    await user.show(1, "Hyperledger Fabric", after="ctrl+n")
-    await user.show(2, "● Hyperledger Fabric", after="down space")
-    await user.show(2.5, "HAProxy Ingress", after="ctrl+n")
-    user.caption = "3/6  Review the network, and save it as a preset"
-    await user.show(1.5, "Orderers", after="ctrl+n")
+    await user.show(1.5, "3 of 3 selected", after="space down space down space")
+    await user.show(1, "Hyperledger Besu", after="ctrl+n")
     await user.presses("ctrl+r")
-    await user.until(lambda: "Checking the clusters" not in picture(user.app), "the end of the checks")
-    await user.show(3, "Ready to deploy")
-    await user.show(1.5, "Save the preset", after="ctrl+n")
+    await user.until(lambda: not user.app.activities.labels, "the end of the checks")
+    await user.show(2.5, "Ready to deploy")
+    await user.presses("ctrl+n")
+    await user.sees("Save the preset")
     await user.presses("s")
     await user.sees(".yaml")
     await user.presses("enter")
 
 
 async def watch_deployment(user: Recorder) -> None:
-    user.caption = "4/6  Deploy to both clusters (simulated, and sped up)"
+    user.caption = "Deploy to three clusters (simulated, and sped up)"
     await user.sees("steps done")
     user.app.clear_notifications()
-    await user.film(7, until="HEALTHY")
-    await user.show(3, "can be reached")
-    user.caption = "5/6  Every hostname is tested from this machine and from each cluster"
-    await user.show(3, "Checked from", after="r")
-    await user.show(2, after="left")
+    await user.film(2, until="HEALTHY")
+    await user.sees("can be reached")
 
 
-async def repair_fault(user: Recorder, kubeconfig: str) -> None:
-    user.caption = "6/6  Someone stops a peer. Find the cause, and press a to repair it"
-    await user.show(2, "Dashboard", "HEALTHY", after="w")
-    await stop_node(kubeconfig)
-    await user.show(4, "DOWN", "Undo manual changes")
-    await user.show(3, "Do it", after="a")
-    await user.presses("d")
-    await user.show(4, "HEALTHY", "✓ The repair of")
+async def repair_outage(user: Recorder, network: Network, kubeconfig: str) -> None:
+    user.caption = "A client writes to the ledger"
+    await user.presses("w")
+    await user.until(lambda: user.client.committed >= 80, "enough traffic for the graph")
+    await user.show_live(3, "Dashboard", "HEALTHY")
+    user.caption = "A script stops three validators. One page shows the cause and the fix"
+    await stop_ledger(network, kubeconfig)
+    await user.until(lambda: user.client.failed >= 5, "failed writes")
+    await user.show_live(5, "DOWN", "Undo manual changes")
+    user.caption = "Press a to repair it"
+    await user.show(2.5, "Not now", after="a")
+    await user.presses("y")
+    user.caption = "The repair is verified, and the client is back"
+    await user.until(lambda: not user.client.error, "the client's recovery")
+    await user.show_live(4, "HEALTHY", "✓ The repair of")
+
+
+async def look_around(user: Recorder) -> None:
+    user.caption = "Read blocks and transactions as they arrive"
+    await user.show_live(3, "transfer(address,uint256)", after="b")
+    await user.presses("escape")
+    user.caption = "Follow any node's log"
+    await user.presses("3")
+    await user.show(3, "Imported #", after="l")
+    await user.presses("escape")
+    user.caption = "Every hostname is tested from this machine and from each cluster"
+    await user.presses("ctrl+t")
+    await user.presses("y")
+    await user.sees("Reachability")
+    await user.until(lambda: not user.app.activities.labels, "the end of the tests")
+    user.app.clear_notifications()
+    await user.show(4)
+    await user.presses("escape")
+
+
+async def lose_cluster(user: Recorder, network: Network, kubeconfig: str) -> None:
+    user.caption = "A firewall cuts off a whole cluster, and the ledger keeps running"
+    await set_partition(kubeconfig, is_cut=True, isolated=network.clusters[-1].context)
+    await user.show_live(6, "DEGRADED", "not connected", after="1")
 
 
 async def record() -> str:
     """Return the animation as SVG. Sets KUBECONFIG, and saves a preset in the current folder."""
-    sandbox = await start(["east", "west", "staging"], speed=SPEED, domains=["east.example.test", "west.example.test"])
+    sandbox = await start(CONTEXTS, speed=SPEED, domains=[f"{context}.example.test" for context in CONTEXTS])
     try:
         os.environ["KUBECONFIG"] = str(sandbox.kubeconfig)  # as an option, the path would appear in commands
         app, _ = build_wizard(None, None, SPEED)
@@ -117,7 +162,13 @@ async def record() -> str:
             user = Recorder(app, pilot)
             await answer_wizard(user)
             await watch_deployment(user)
-            await repair_fault(user, str(sandbox.kubeconfig))
+            network = app.sessions[-1].deployment.network
+            assert find_critical_clusters(network) == {}
+            client = asyncio.create_task(user.watch_client(network, str(sandbox.kubeconfig)))
+            await repair_outage(user, network, str(sandbox.kubeconfig))
+            await look_around(user)
+            await lose_cluster(user, network, str(sandbox.kubeconfig))
+            await stop_tasks(client)
     finally:
         await sandbox.stop()
     return animate(user.frames, WIDTH, TITLE)

@@ -9,7 +9,7 @@ import pytest
 from bevel_tui.cli.demo import PRESET, build_app
 from bevel_tui.network.load import parse
 from tests.ui.deploy_user import Person
-from tests.ui.snapshot import keep_picture, picture, running
+from tests.ui.snapshot import keep_picture, running
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -20,7 +20,7 @@ async def follow(user: Person, *steps: tuple[str, ...]) -> None:
         for key in keys.split():
             await user.presses(key)
         await user.sees(*texts)
-        keep_picture(user.app, f"demo-{user.app.guide.step}-{keys}")
+        keep_picture(user.app, f"demo-{user.app.guide.step}-{keys}-{texts[0][:4]}")
 
 
 async def test_following_every_suggestion_ends_healthy():
@@ -32,19 +32,14 @@ async def test_following_every_suggestion_ends_healthy():
             ("", "Demo 1/5", "Ready to deploy"),
             ("ctrl+n", "Demo 2/5", "Gateway", "◐"),
             ("ctrl+c", "their data will be lost"),
-            ("k", "Press Ctrl+N to break something"),
-            ("ctrl+n", "Demo 3/5", "not accepting transactions", "Findings (1)"),
-        )
-        assert "firewall" not in picture(app)
-        await follow(
-            user,
-            ("1", "NET-PARTITION", "Fix"),
-            ("enter", "You found it"),
-            ("escape ctrl+t t", "links tested", "✗ east", "✗ west"),
-            ("ctrl+n", "It has recovered", "✓ HEALTHY"),
-            ("ctrl+n", "Demo 4/5", "Undo manual changes: carrier/"),
-            ("a", "Undo the manual changes to carrier/", "again."),
-            ("d", "Demo 5/5", "✓ The repair of", "✓ HEALTHY", "4/4 nodes"),
+            ("n", "Press Ctrl+N to open the dashboard"),
+            ("ctrl+n", "Press b to read", "✓ Client is writing"),
+            ("b", "transfer(address,uint256)"),
+            ("ctrl+n", "The ledger survives", "DEGRADED", "✓ Client is writing"),
+            ("ctrl+n", "It has caught up", "✓ HEALTHY", ", 0 failed"),
+            ("ctrl+n", "Demo 4/5", "DOWN", "3/6 nodes", "✗ Client cannot write", "Undo manual changes"),
+            ("a", "Undo the manual changes"),
+            ("y", "Demo 5/5", "✓ The repair of", "✓ HEALTHY", "6/6 nodes", "✓ Client is writing"),
         )
         await pilot.press("q")
     assert app.return_value == 0
@@ -61,13 +56,13 @@ async def test_leaving_the_path_and_skipping_the_repair_ends_healthy():
             ("", "Demo 1/5", "Ready to deploy"),
             ("ctrl+n", "Demo 2/5", "steps done"),
             ("p escape", "The deployment is still running"),  # paused, so that it cannot finish first
-            ("ctrl+n p", "Press Ctrl+N to break something"),
-            ("w", "4/4 nodes", "✓ HEALTHY"),
+            ("ctrl+n p", "Press Ctrl+N to open the dashboard"),
+            ("w", "6/6 nodes", "✓ HEALTHY"),
             ("ctrl+n escape", "return to the dashboard"),
-            ("ctrl+n", "Something broke", "not accepting transactions"),
-            ("ctrl+t t ctrl+n", "Demo 3/5"),  # the firewall is removed while the links are being tested
+            ("ctrl+n", "The ledger survives"),
+            ("ctrl+t y ctrl+n", "Demo 3/5"),  # the firewall is removed while the links are being tested
         )
         while app.guide.step < 5:
             await app.action_next()
             await asyncio.sleep(1)
-        await follow(user, ("w", "Demo 5/5", "✓ HEALTHY", "4/4 nodes"))
+        await follow(user, ("w", "Demo 5/5", "✓ HEALTHY", "6/6 nodes"))

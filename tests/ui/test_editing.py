@@ -159,7 +159,7 @@ async def test_a_message_does_not_cover_the_next_step(monkeypatch, tmp_path):
 
 
 async def test_the_demo_has_a_size_and_no_warning(monkeypatch, tmp_path):
-    app, setup = wizard(monkeypatch, tmp_path, [ready("bevel-east"), ready("bevel-west")])
+    app, setup = wizard(monkeypatch, tmp_path, [ready("bevel-east"), ready("bevel-west"), ready("bevel-north")])
     setup.begin(parse(PRESET))
     async with running(app, (120, 40)) as pilot:
         app.push_screen(create_step_screen("services", setup))

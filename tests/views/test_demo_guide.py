@@ -1,10 +1,17 @@
 from itertools import product
 from typing import get_args
 
+import pytest
+
+from bevel_tui import api
+from bevel_tui.cli.demo import PRESET
+from bevel_tui.network.fatal_losses import find_critical_clusters
+from bevel_tui.network.load import parse
+from bevel_tui.sandbox.practice import choose_outage
 from bevel_tui.views.demo_guide import DemoProgress, choose_guide
 from bevel_tui.views.network_state import StateName
 
-PROGRESS = [DemoProgress(*each) for each in product(("pending", "hidden", "found", "removed"), (False, True))]
+PROGRESS = [DemoProgress(*each) for each in product(("pending", "cut", "removed"), (False, True))]
 GUIDES = [
     (progress, state, choose_guide(progress, state, is_node_stopped=is_stopped))
     for progress, state, is_stopped in product(PROGRESS, (None, *get_args(StateName)), (False, True))
@@ -17,16 +24,16 @@ def test_the_demo_only_ends_with_a_healthy_network_after_the_repair():
 
 
 def test_no_fault_is_added_to_an_unhealthy_network():
-    assert {state for _, state, guide in GUIDES if guide.move in ("cut", "stop-node")} == {None, "running"}
+    assert {state for _, state, guide in GUIDES if guide.move in ("cut", "stop-node")} == {"running"}
 
 
 def test_the_firewall_is_removed_before_anything_is_redeployed():
-    moves = {guide.move for progress, _, guide in GUIDES if progress.firewall in ("hidden", "found")}
+    moves = {guide.move for progress, _, guide in GUIDES if progress.firewall == "cut"}
     assert moves == {"reconnect", "show-dashboard"}
 
 
 def test_a_single_cluster_gets_no_firewall():
-    assert choose_guide(DemoProgress(), None, has_links=False).move == "stop-node"
+    assert choose_guide(DemoProgress(), "running", has_links=False).move == "stop-node"
 
 
 def test_the_demo_does_not_end_before_the_repair_is_verified():
@@ -44,3 +51,14 @@ def test_a_second_run_is_not_started():
 
 def test_every_banner_fits_on_one_line_of_the_smallest_terminal():
     assert [guide.banner for *_, guide in GUIDES if len(guide.banner) > 78] == []
+
+
+def test_the_demo_network_survives_the_loss_of_a_cluster():
+    assert find_critical_clusters(parse(PRESET)) == {}
+
+
+@pytest.mark.parametrize(
+    ("preset", "roles"), [("besu-three-clusters", ["validator"] * 3), ("fabric-three-clusters", ["orderer"] * 2)]
+)
+def test_the_outage_stops_one_voter_more_than_the_ledger_can_spare(preset, roles):
+    assert [node.role for node in choose_outage(api.load(preset))] == roles

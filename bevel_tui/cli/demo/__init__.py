@@ -16,20 +16,22 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.ui.demo import DemoApp
 
-#: Each cluster has half of the validators, so the ledger stops when the link between them is cut.
+#: A block needs four of the six validators, so the ledger survives the loss of any one cluster.
 PRESET = """
 apiVersion: bevel-tui/v1
 kind: Network
 name: demo
-platform: {type: besu, block_period: 2}
+platform: {type: besu, block_period: 2, empty_block_period: 10}
 gateway: {type: haproxy}
 pods: {size: small}
 clusters:
   - {name: east, context: bevel-east, domain: east.example.test}
   - {name: west, context: bevel-west, domain: west.example.test}
+  - {name: north, context: bevel-north, domain: north.example.test}
 organizations:
   - {name: maker, cluster: east, besu: {validators: 2, members: 0}}
   - {name: carrier, cluster: west, besu: {validators: 2, members: 0}}
+  - {name: bank, cluster: north, besu: {validators: 2, members: 0}}
 """
 #: Speed up simulated time, so that the demo takes about a minute.
 SPEED = 5.0
@@ -39,7 +41,7 @@ PROBE = 5.0
 
 @click.command(cls=help_format.ClickCommand)
 def command() -> int:
-    """Deploy a network to two simulated clusters, diagnose a fault, and watch the network recover.
+    """Deploy a network to three simulated clusters, see it survive the loss of one, and repair an outage.
 
     The demo needs no cluster, containers or Internet access. Without a terminal, it prints plain text.
 
@@ -66,15 +68,14 @@ def build_app(network: Network) -> DemoApp:
     """Build the app that shows the demo's screens. Raises BevelError if the settings are invalid."""
     from bevel_tui.cli.dashboard import build_screen
     from bevel_tui.cli.setup import build_hooks
-    from bevel_tui.sandbox.practice import set_partition, stop_node
+    from bevel_tui.sandbox import practice
     from bevel_tui.ui.demo import DemoApp
     from bevel_tui.ui.wizard.session import Setup
 
     return DemoApp(
         Setup(hooks=build_hooks(SPEED)._replace(demo=None)),
         network,
-        set_partition=lambda kubeconfig, is_cut: set_partition(kubeconfig, is_cut=is_cut),
-        stop_node=stop_node,
+        sandbox=practice,
         build_dashboard=lambda deployed, kubeconfig: build_screen(
             api.watch([deployed], kubeconfig=kubeconfig, probe=PROBE),
             kubeconfig=kubeconfig,

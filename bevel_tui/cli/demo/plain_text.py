@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import aclosing, asynccontextmanager
 
 from bevel_tui import api
 from bevel_tui.api.repairs import list_repairs
@@ -16,7 +16,15 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.sandbox.practice import set_partition, simulate_clusters, stop_node
+from bevel_tui.sandbox.practice import (
+    choose_outage,
+    follow_client,
+    set_partition,
+    simulate_clusters,
+    start_client,
+    stop_ledger,
+)
+from bevel_tui.views.demo_guide import describe_client
 from bevel_tui.views.finding_groups import describe_cause
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.network_state import evaluate_networks
@@ -36,7 +44,7 @@ _NEXT_STEPS = (
 async def print_demo(network: Network, speed: float) -> int:
     """Run the demo with plain-text output, and return the exit code. Raises BevelError."""
     printer = results()
-    printer.line(("1. Deploy Besu to two simulated clusters, and send a transaction", "bold"))
+    printer.line(("1. Deploy Besu to three simulated clusters, and start a client", "bold"))
     async with simulate_clusters(network, speed=speed) as (simulated, kubeconfig):
         view = RunView()
         with cancel_on_signals() as cancel:
@@ -49,10 +57,12 @@ async def print_demo(network: Network, speed: float) -> int:
             summary.write(printer, view)
             return view.finished.exit_code if view.finished else ExitCode.FAILED
         short_summary.write(printer, view, view.finished)
+        await start_client(simulated, kubeconfig)
+        await _print_client(printer, simulated, kubeconfig)
         async with api.watch([simulated], kubeconfig=kubeconfig, probe=_PROBE_INTERVAL) as watching:
             snapshots = watching.snapshots()
-            await _show_partition(printer, snapshots, kubeconfig)
-            await _show_repair(printer, snapshots, kubeconfig)
+            await _show_partition(printer, snapshots, simulated, kubeconfig)
+            await _show_repair(printer, snapshots, simulated, kubeconfig)
     print_next_steps(printer)
     return ExitCode.OK
 
@@ -69,38 +79,60 @@ def _print_heading(printer: TextStream, text: str) -> None:
     printer.line((text, "bold"))
 
 
-async def _show_partition(printer: TextStream, snapshots: AsyncIterator[Snapshot], kubeconfig: str) -> None:
-    _print_heading(printer, "2. Cut the link between the clusters, and diagnose the fault")
-    await set_partition(kubeconfig, is_cut=True)
+async def _show_partition(
+    printer: TextStream, snapshots: AsyncIterator[Snapshot], network: Network, kubeconfig: str
+) -> None:
+    cluster = network.clusters[-1]
+    _print_heading(printer, f"2. Cut off cluster {cluster.name} with a firewall, and diagnose the fault")
+    await set_partition(kubeconfig, is_cut=True, isolated=cluster.context)
     await _print_cause(printer, snapshots, "NET-PARTITION")
-    _print_heading(printer, "3. Remove the firewall, and wait for the network to recover")
+    await _print_client(printer, network, kubeconfig)
+    _print_heading(printer, "3. Remove the firewall, and wait for the nodes to catch up")
     await set_partition(kubeconfig, is_cut=False)
     await _print_recovery(printer, snapshots)
 
 
-async def _show_repair(printer: TextStream, snapshots: AsyncIterator[Snapshot], kubeconfig: str) -> None:
-    _print_heading(printer, "4. Stop a validator, and diagnose the fault")
-    await stop_node(kubeconfig)
-    snapshot, finding = await _print_cause(printer, snapshots, "WL-ZERO")
+async def _show_repair(
+    printer: TextStream, snapshots: AsyncIterator[Snapshot], network: Network, kubeconfig: str
+) -> None:
+    count = len(choose_outage(network))
+    _print_heading(printer, f"4. Scale {count} validators to 0, as a careless script would, and diagnose the outage")
+    await stop_ledger(network, kubeconfig)
+    await _print_client(printer, network, kubeconfig, is_failing=True)
+    snapshot, findings = await _print_cause(printer, snapshots, "WL-ZERO", count)
     _print_heading(printer, "5. Apply the repair that the dashboard offers")
-    result = await api.act(list_repairs(snapshot, finding)[0], kubeconfig=kubeconfig)
-    if not result.ok:
-        raise BevelError(Code.SANDBOX, result.message)
-    printer.line(result.message)
+    for finding in findings:
+        result = await api.act(list_repairs(snapshot, finding)[0], kubeconfig=kubeconfig)
+        if not result.ok:
+            raise BevelError(Code.SANDBOX, result.message)
+        printer.line(result.message)
     await _print_recovery(printer, snapshots)
+    await _print_client(printer, network, kubeconfig)
 
 
-async def _print_cause(printer: TextStream, snapshots: AsyncIterator[Snapshot], code: str) -> tuple[Snapshot, Finding]:
-    """Wait for a root cause with this code, print it, and return it with its snapshot."""
+async def _print_client(printer: TextStream, network: Network, kubeconfig: str, *, is_failing: bool = False) -> None:
+    """Wait for a write that succeeds, or for one that fails, and print the client's totals."""
+    async with _limit_wait(), aclosing(follow_client(network, kubeconfig)) as reports:
+        async for report in reports:
+            if bool(report.error) == is_failing:
+                printer.line(printer.sign("failed" if is_failing else "ok"), describe_client(report))
+                return
+    raise BevelError(Code.SANDBOX, "The simulated client has stopped.")
+
+
+async def _print_cause(
+    printer: TextStream, snapshots: AsyncIterator[Snapshot], code: str, count: int = 1
+) -> tuple[Snapshot, list[Finding]]:
+    """Wait for `count` root causes with this code, print them, and return them with their snapshot."""
     async with _limit_wait():
         while True:
             snapshot = await anext(snapshots)
             diagnosis = adapt_findings(api.diagnose(snapshot), snapshot)
-            for root in diagnosis.roots:
-                if root.code == code:
-                    problem = describe_cause(diagnosis, [root], is_brief=True)
-                    printer.paragraphs(list_paragraphs(problem, unicode=printer.unicode, evidence=False))
-                    return snapshot, root
+            roots = [root for root in diagnosis.roots if root.code == code]
+            if len(roots) >= count:
+                problem = describe_cause(diagnosis, roots, is_brief=True)
+                printer.paragraphs(list_paragraphs(problem, unicode=printer.unicode, evidence=False))
+                return snapshot, roots
 
 
 async def _print_recovery(printer: TextStream, snapshots: AsyncIterator[Snapshot]) -> None:
@@ -120,4 +152,4 @@ async def _limit_wait() -> AsyncIterator[None]:
         async with asyncio.timeout(_TIMEOUT_SECONDS):
             yield
     except TimeoutError:
-        raise BevelError(Code.TIMEOUT, "Timed out waiting for the diagnosis to detect the simulated change.") from None
+        raise BevelError(Code.TIMEOUT, "Timed out waiting for the simulated change to take effect.") from None

@@ -41,7 +41,7 @@ class PaymentWriter:
             if self._find_block(nodes[0], hashes[-1]) is None:
                 await asyncio.sleep(_RECEIPT_TIMEOUT)
             blocks = [self._find_block(nodes[0], transaction) for transaction in hashes]
-            error = "timed out waiting for a block"
+            error = "no block before the timeout"
         except Refused as refusal:
             blocks = [None] * len(amounts)
             error = str(refusal)
