@@ -178,6 +178,8 @@ class Ledger:
         #: Indexes of `_sent`: the pending transactions by chain, and the hashes of the others by chain and block.
         self._pending: dict[str, list[SentTransaction]] = {}
         self._mined: dict[tuple[str, int], list[str]] = {}
+        #: The number and Unix time of each block with transactions, by chain.
+        self._mined_times: dict[str, list[tuple[int, int]]] = {}
         self._connections = _Connections()
         self._ready_pods: set[str] = set()
         #: The genesis of each ready node, by pod UID. A pod's mounts are already gone when its deletion is reported.
@@ -406,6 +408,7 @@ class Ledger:
         branch, newest = blocks.copy(included[0].volume)
         branch.made = newest + 1
         branch.changed = self.world.clock.now()
+        self._mined_times.setdefault(node.chain, []).append((newest + 1, int(time.time())))
         for sent in included:
             sent.place = (branch, newest + 1)
             self._mined.setdefault((node.chain, newest + 1), []).append(str(sent.content["hash"]))
@@ -486,14 +489,23 @@ class Ledger:
         return "0x" + _hash_block(node.chain, self._find_newest_block(node)[0], number).hex()
 
     def timestamp(self, node: SimulatedNode, number: int) -> int:
-        """Return a block's Unix timestamp. Its age is derived from simulated time, with blocks one period apart."""
+        """Return a block's Unix timestamp.
+
+        A block with transactions has the real time. The age of empty blocks is derived from simulated time, and so is
+        that of a stalled node's latest block, so that a fast sandbox reveals a stall sooner.
+        """
         if number == 0:
             return int(str(_parse_genesis(node.genesis)[0].get("timestamp", "0x58ee40ba")), 16)
         blocks = self.update(node.genesis)
-        branch = self._find_newest_block(node)[0]
+        branch, newest = self._find_newest_block(node)
         current_time = self.world.clock.now()
         age = (branch.newest(current_time, blocks.period) - number) * blocks.period
-        return int(time.time() - age - (0.0 if branch.making else current_time - (branch.changed or current_time)))
+        derived = int(time.time() - age - (0.0 if branch.making else current_time - (branch.changed or current_time)))
+        if number == newest and not self.is_receiving_blocks(node):
+            return derived
+        mined_times = reversed(self._mined_times.get(node.chain, []))
+        mined_number, mined_at = next((entry for entry in mined_times if entry[0] <= number), (0, 0))
+        return mined_at if mined_number == number else max(derived, mined_at)
 
     # ------------------------------------------------------------ peers
 
