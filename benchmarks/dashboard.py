@@ -49,6 +49,9 @@ class Synthetic:
     async def probe(self, network: str | None = None) -> None:
         pass
 
+    async def sample_chains(self, get_snapshot: object, record: object) -> None:
+        pass
+
     async def object(self, cluster: str, kind: str, namespace: str | None, name: str) -> dict[str, Any] | None:
         return None
 
