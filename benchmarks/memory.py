@@ -1,17 +1,22 @@
-"""Peak resident memory of bevel-tui with 8 clusters (aim: below 200 MB). Linux only.
+"""Peak resident memory of bevel-tui with 8 clusters (aim: below 200 MB), and the cost of the dashboard. Linux only.
 
-    python benchmarks/memory.py [besu|fabric]
+    python benchmarks/memory.py [besu|fabric] [--dashboard-only]
 
 `bevel-tui sandbox up` runs the simulated clusters in a separate process, which does not count. The network has one
-organization in each cluster. The benchmark runs three real commands: a headless deployment, a deployment on the screen
-to new clusters, and the dashboard of that network. Screens run on a pseudo-terminal.
+organization in each cluster. The benchmark runs three real commands: a headless deployment, the dashboard of that
+network, and a deployment on the screen to new clusters. Screens run on a pseudo-terminal.
 
 The figure for bevel-tui is the kernel's high-water mark (VmHWM). The figures for its child processes, which run Helm, are
 the largest of ten samples a second. Their sum is the proportional set size, which counts a shared page once.
+
+The dashboard runs without traffic and then with the sample client. Its CPU time and its API requests are counted for one
+minute, after it has started. Drawing (aim: below 5 % of a core) is what it uses more than its data source without a screen.
 """
 
 from __future__ import annotations
 
+import argparse
+import asyncio
 import json
 import os
 import pty
@@ -28,13 +33,21 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.kube.contexts import read
+from bevel_tui.sandbox.practice import start_client
+from bevel_tui.tasks import run_tasks
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+
 CLUSTERS = 8
 AIM_MB = 200
 #: of simulated time
 SPEED = 20
 SAMPLE_SECONDS = 0.1
-#: the dashboard checks reachability every 30 s, so this covers three rounds
-DASHBOARD_SECONDS = 75
+#: the dashboard checks reachability every 30 s, so together these cover three rounds
+START_SECONDS = 15
+COUNTED_SECONDS = 60
 TIMEOUT_SECONDS = 1200
 #: lines and columns
 TERMINAL_SIZE = (50, 160)
@@ -129,8 +142,8 @@ def start_clusters(folder: Path, platform: str) -> Iterator[dict[str, str]]:
             sandbox.send_signal(signal.SIGINT)
 
 
-def measure_command(arguments: list[str], environment: dict[str, str], is_done: Callable[[], bool]) -> Peaks:
-    """Run bevel-tui on a pseudo-terminal until it exits. Press Ctrl+Q when `is_done`. Exits if the command fails."""
+def measure_command(arguments: list[str], environment: dict[str, str], is_done: Callable[[int], bool]) -> Peaks:
+    """Run bevel-tui on a pseudo-terminal until it exits. Press Ctrl+Q when `is_done(pid)`. Exits if the command fails."""
     controller, terminal = pty.openpty()
     termios.tcsetwinsize(terminal, TERMINAL_SIZE)
     peaks = Peaks()
@@ -145,7 +158,7 @@ def measure_command(arguments: list[str], environment: dict[str, str], is_done: 
             next_sample = time.monotonic() + SAMPLE_SECONDS
             while (wait := next_sample - time.monotonic()) > 0 and select.select([controller], [], [], wait)[0]:
                 last_output = (last_output + os.read(controller, 1 << 16))[-4000:]
-            if is_done():
+            if is_done(process.pid):
                 os.write(controller, CTRL_Q)
     finally:
         process.kill()
@@ -173,22 +186,89 @@ def print_peaks(title: str, peaks: Peaks) -> None:
     print(f"{title:20} {peaks.program:4.0f} MB (aim {AIM_MB}); {children}", flush=True)
 
 
+def read_cpu_seconds(pid: int) -> float:
+    """Return the user and system CPU time of a process."""
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+async def count_requests(kubeconfig: str) -> int:
+    """Return how many requests the simulated API servers have received from the kubeconfig's user."""
+    total = 0
+    for context in read(kubeconfig).contexts:
+        async with await KubeClient.connect(context.name, kubeconfig, verify=False) as client:
+            counts = await client.request("GET", "/bevel-tui/metrics")
+        total += sum(entry["count"] for entry in counts["requests"] if entry["user"] == "kubernetes-admin")
+    return total
+
+
+def measure_dashboard(title: str, preset: str, environment: dict[str, str]) -> float:
+    """Print the dashboard's memory, CPU usage and requests, and return its share of a core."""
+    deadlines = [time.monotonic() + START_SECONDS, time.monotonic() + START_SECONDS + COUNTED_SECONDS]
+    cpu_seconds = []
+    requests = []
+
+    def is_done(pid: int) -> bool:
+        if deadlines and time.monotonic() > deadlines[0]:
+            del deadlines[0]
+            cpu_seconds.append(read_cpu_seconds(pid))
+            requests.append(asyncio.run(count_requests(environment["KUBECONFIG"])))
+        return not deadlines
+
+    print_peaks(title, measure_command(["dashboard", "--preset", preset], environment, is_done))
+    share = (cpu_seconds[1] - cpu_seconds[0]) / COUNTED_SECONDS
+    print(f"{'':20} {share:.1%} of a core; {requests[1] - requests[0]} requests in {COUNTED_SECONDS} s", flush=True)
+    return share
+
+
+async def measure_source(preset: str, kubeconfig: str) -> float:
+    """Return the share of a core that watching, checking, diagnosing and sampling take without a screen."""
+    watch = api.watch([api.load(preset)], kubeconfig=kubeconfig, probe=30.0)
+    source = SnapshotSource(watch, kubeconfig=kubeconfig, preset=preset, clock=time.time)
+    counted_from = time.monotonic() + START_SECONDS
+    async with run_tasks(source.run()), asyncio.timeout(TIMEOUT_SECONDS):
+        while source.snapshot is None:
+            await asyncio.sleep(SAMPLE_SECONDS)
+        async with run_tasks(source.pulse.run(watch)):
+            await asyncio.sleep(counted_from - time.monotonic())
+            began = time.process_time()
+            await asyncio.sleep(COUNTED_SECONDS)
+            share = (time.process_time() - began) / COUNTED_SECONDS
+    for chain in source.pulse.chains:
+        history = source.pulse.get_history(chain)
+        (rate,) = history.list_rates("transactions", time.time() - COUNTED_SECONDS, COUNTED_SECONDS, 1)
+        print(f"{'without a screen':20} {share:.1%} of a core, at {rate or 0:.1f} transactions a second")
+    return share
+
+
+def measure_dashboards(preset: str, environment: dict[str, str]) -> None:
+    """Print the figures for the dashboard of a deployed network."""
+    kubeconfig = environment["KUBECONFIG"]
+    measure_dashboard("dashboard, idle", preset, environment)
+    asyncio.run(start_client(api.load(preset), kubeconfig))
+    share = measure_dashboard("dashboard, traffic", preset, environment)
+    share -= asyncio.run(measure_source(preset, kubeconfig))
+    print(f"{'drawing':20} {share:.1%} of a core (aim 5%); load average {os.getloadavg()[1]:.1f}")
+
+
 def main() -> None:
     """Print the figures."""
-    platform = sys.argv[1] if len(sys.argv) > 1 else "besu"
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("platform", nargs="?", default="besu", choices=["besu", "fabric"])
+    parser.add_argument("--dashboard-only", action="store_true", help="skip the deployment screen")
+    given = parser.parse_args()
     with tempfile.TemporaryDirectory() as root:
         folder = Path(root, "headless")
-        with start_clusters(folder, platform) as environment:
+        with start_clusters(folder, given.platform) as environment:
             deploy = ["deploy", "--preset", str(folder / "preset.yaml"), "--yes", "-o", "plain"]
-            print_peaks("headless deployment", measure_command(deploy, environment, lambda: False))
+            print_peaks("headless deployment", measure_command(deploy, environment, lambda _: False))
+            measure_dashboards(str(folder / "preset.yaml"), environment)
+        if given.dashboard_only:
+            return
         folder = Path(root, "screens")
-        with start_clusters(folder, platform) as environment:
-            preset = ["--preset", str(folder / "preset.yaml")]
-            deploy = ["deploy", *preset, "--yes", "-o", "screen"]
-            print_peaks("deployment screen", measure_command(deploy, environment, lambda: has_report(folder)))
-            end = time.monotonic() + DASHBOARD_SECONDS
-            peaks = measure_command(["dashboard", *preset], environment, lambda: time.monotonic() > end)
-            print_peaks("dashboard", peaks)
+        with start_clusters(folder, given.platform) as environment:
+            deploy = ["deploy", "--preset", str(folder / "preset.yaml"), "--yes", "-o", "screen"]
+            print_peaks("deployment screen", measure_command(deploy, environment, lambda _: has_report(folder)))
 
 
 if __name__ == "__main__":
