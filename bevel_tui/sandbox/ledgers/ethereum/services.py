@@ -7,7 +7,9 @@ from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from bevel_tui.platforms.common.versions.supported_node_versions import parse_version
 from bevel_tui.records.objects import JsonView, Pod
+from bevel_tui.sandbox.ledgers.common.process_counters import find_baseline
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, SimulatedNode, answer, build_error
 from bevel_tui.sandbox.ledgers.ethereum.managers import find_pod_manager, known_keys
 from bevel_tui.sandbox.ledgers.ethereum.programs import build_request
@@ -32,6 +34,8 @@ _ERROR_TYPES = {
 }
 #: Besu disables its pool while it is more than this many blocks behind [Synchronizer.DEFAULT_IN_SYNC_TOLERANCE].
 _IN_SYNC_TOLERANCE = 5
+#: The first version of Besu that counts transactions [CHANGELOG.md].
+_COUNTER_SINCE = (24, 6, 0)
 
 
 @dataclass(slots=True)
@@ -94,6 +98,18 @@ def _format_request_metrics(world: World, component: Component) -> list[str]:
     return lines
 
 
+def _format_transaction_counter(world: World, component: Component) -> list[str]:
+    ledger = world.ledger(Ledger)
+    node = ledger.node(component.site, component.pod)
+    image = Pod(component.pod).pod_spec.containers[0].image
+    version = parse_version(image.partition("@")[0].rpartition(":")[2])
+    if node is None or (version is not None and version < _COUNTER_SINCE):
+        return []
+    total = ledger.count_transactions(node)
+    count = total - find_baseline(world, component, total)
+    return [f"besu_blockchain_chain_head_transaction_count_counter_total {count}.0\n"]
+
+
 def _handle_tessera_request(
     world: World, component: Component, method: str, path: str, body: bytes
 ) -> SimulatedHttpResponse:
@@ -145,6 +161,7 @@ def answer_metrics(world: World, component: Component, method: str, path: str, b
     lines = [f"# TYPE {name} gauge\n{name} {metric_values[value_key]}\n" for name, value_key in names.items()]
     if is_besu:
         lines += _format_request_metrics(world, component)
+        lines += _format_transaction_counter(world, component)
     return SimulatedHttpResponse(200, "".join(lines).encode())
 
 

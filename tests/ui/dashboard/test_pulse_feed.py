@@ -1,0 +1,140 @@
+"""The pulse of simulated networks, sampled through the dashboard's source without a screen."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections import Counter
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+
+import pytest
+from aiohttp import web
+
+from bevel_tui import api
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
+from bevel_tui.sandbox.practice import start_client
+from bevel_tui.tasks import run_tasks
+from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.views.dashboard.pulse_history import PulseHistory
+from tests.deployed import Deployed, with_deployed_copy
+
+
+async def wait_for_state(is_reached: Callable[[], object]) -> None:
+    async with asyncio.timeout(120):
+        while not is_reached():
+            await asyncio.sleep(0.5)
+
+
+@asynccontextmanager
+async def follow_pulse(deployed: Deployed, *, probe: float | None = 30.0) -> AsyncIterator[PulseFeed]:
+    kubeconfig = deployed.options.kubeconfig
+    watch = api.watch([deployed.network], kubeconfig=kubeconfig, probe=probe)
+    source = SnapshotSource(watch, kubeconfig=kubeconfig, is_probing=probe is not None, clock=time.time)
+    async with run_tasks(source.run()):
+        await wait_for_state(lambda: source.snapshot)
+        async with run_tasks(source.pulse.run(watch)) as (sampling,):
+            yield source.pulse
+            assert not sampling.done()
+
+
+def get_history(feed: PulseFeed) -> PulseHistory:
+    return next(map(feed.get_history, feed.chains), PulseHistory())
+
+
+def count_api_requests(deployed: Deployed) -> Counter[tuple[str, str]]:
+    counts: Counter[tuple[str, str]] = Counter()
+    for cluster in deployed.sandbox.clusters.values():
+        for (user, verb, resource), count in cluster.counts.requests.items():
+            counts[verb, resource] += count if user == cluster.admin.name else 0
+    return counts
+
+
+async def sample_five_intervals(deployed: Deployed) -> tuple[PulseHistory, Counter[tuple[str, str]]]:
+    """Return the history, and the requests that only the pulse has sent."""
+    async with api.watch([deployed.network], kubeconfig=deployed.options.kubeconfig) as watch:
+        feed = PulseFeed(time.time)
+        await asyncio.sleep(5)  # the watch's own first reads
+        feed.add_snapshot(watch.now())
+        before = count_api_requests(deployed)
+        async with run_tasks(feed.run(watch)):
+            await wait_for_state(lambda: len(get_history(feed).intervals) == 5)
+        return get_history(feed), count_api_requests(deployed) - before
+
+
+async def compare_idle_and_busy(deployed: Deployed) -> None:
+    idle, idle_requests = await sample_five_intervals(deployed)
+    await start_client(deployed.network, deployed.options.kubeconfig)
+    busy, busy_requests = await sample_five_intervals(deployed)
+    assert [interval.transactions for interval in idle.intervals] == [0] * 5
+    assert sum(interval.transactions for interval in busy.intervals) >= 5
+    assert busy_requests == idle_requests
+    assert idle_requests == {("get", "pods/portforward"): 6, ("list", "pods"): len(deployed.network.organizations)}
+
+
+def forbid_paths(deployed: Deployed, *parts: str) -> None:
+    def refuse(request: web.BaseRequest) -> None:
+        if any(part in request.path for part in parts):
+            raise ApiRefusal(403, "forbidden")
+
+    for cluster in deployed.sandbox.clusters.values():
+        cluster.faults.append(refuse)
+
+
+@with_deployed_copy("besu-laptop")
+async def test_besu_pulse_only_reads_and_its_requests_do_not_grow_with_traffic(deployed: Deployed) -> None:
+    await compare_idle_and_busy(deployed)
+
+
+@with_deployed_copy("besu-laptop")
+async def test_without_probing_only_usage_is_read(deployed: Deployed) -> None:
+    before = count_api_requests(deployed)
+    async with follow_pulse(deployed, probe=None) as feed:
+        await wait_for_state(lambda: feed.usage_revision)
+        await asyncio.sleep(3)
+    assert not (count_api_requests(deployed) - before)["get", "pods/portforward"]
+    assert [facts.obstacle for facts in feed.chains.values()] == ["The nodes are not sampled with --no-probe."]
+
+
+@pytest.mark.repeated
+@with_deployed_copy("fabric-chaincode")
+async def test_fabric_pulse_only_reads_and_its_requests_do_not_grow_with_traffic(deployed: Deployed) -> None:
+    await compare_idle_and_busy(deployed)
+
+
+@pytest.mark.repeated
+@with_deployed_copy("besu-haproxy")
+async def test_another_node_takes_over_from_one_that_cannot_be_read(deployed: Deployed) -> None:
+    async with follow_pulse(deployed) as feed:
+        await wait_for_state(lambda: get_history(feed).intervals)
+        first = get_history(feed).latest
+        release = first.process.split("/")[-3]
+        forbid_paths(deployed, f"{release}-0/portforward")
+        await wait_for_state(lambda: get_history(feed).intervals[-1].start > first.at)
+    assert get_history(feed).latest.process not in ("", first.process)
+    assert get_history(feed).latest.at - first.at < 8
+
+
+@pytest.mark.repeated
+@with_deployed_copy("besu-haproxy")
+async def test_without_permissions_blocks_come_from_the_checks(deployed: Deployed) -> None:
+    forbid_paths(deployed, "/portforward", "metrics.k8s.io")
+    async with follow_pulse(deployed) as feed:
+        await wait_for_state(lambda: get_history(feed).intervals)
+    interval = get_history(feed).intervals[0]
+    assert interval.blocks > 0
+    assert interval.transactions is None
+    assert all(facts.obstacle for facts in feed.chains.values())
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("preset", ["quorum-one-cluster", "substrate-two-clusters"])
+def test_other_ledgers_show_blocks(preset: str) -> None:
+    @with_deployed_copy(preset)
+    async def check_blocks(deployed: Deployed) -> None:
+        async with follow_pulse(deployed) as feed:
+            await wait_for_state(lambda: any(interval.blocks for interval in get_history(feed).intervals))
+        assert get_history(feed).latest.transactions is None
+
+    check_blocks()
