@@ -95,6 +95,16 @@ def test_a_channel_without_blocks_is_idle_only_while_it_works_and_is_sampled() -
     assert draw_chain(readings, 60)[0].endswith("·  unknown")
 
 
+def test_a_backlog_after_a_repair_does_not_flatten_the_chart() -> None:
+    later = [replace(one, transactions=one.transactions + 900) for one in read_busy(22, 40)]
+    chain = ChainPulse(ORDERS, ChainFacts(), record(read_busy(0, 20) + later))
+    assert strip_styles(draw_pulse([chain], 40, Canvas(80, 7))[3]).split()[1:] == [
+        "▇" * 20 + "██" + "▇" * 18,
+        "peak",
+        "453",
+    ]
+
+
 def test_nodes_without_a_transaction_counter_show_only_blocks() -> None:
     assert draw_chain(read_busy(0, 40, transactions=None), 40) == [f"Blocks        {'▆' * 40}  block 40, 0 s ago"]
 

@@ -10,15 +10,19 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import NamedTuple
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.nodes.block_hashes import HashQuerier
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.forwarded_target import forward_target
 from bevel_tui.clusters.nodes.node_queries import read_figures
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
+from bevel_tui.platforms.common.checks import HeightQuery
 from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
@@ -110,18 +114,23 @@ class PulseSampler:
                 self._record(ChainReading(chain, time.time(), f"{state.node.id}/{state.start}", *counters, is_behind))
 
     async def _read_node(self, shape: LedgerShape, state: NodeState) -> Sequence[LedgerMetrics]:
-        try:
+        node = state.node
+        seconds = shape.network.probe.timeout
+        with suppress(ApiError, BevelError, ProbeError, OSError, ValueError):
             client = self._find_client(state.cluster)
-        except BevelError:
-            return ()
-        network = shape.network
-        if shape.metrics is not None:
-            return (
-                await read_figures(client, state.node.namespace, state.pod, shape.metrics, network.probe.timeout) or ()
-            )
-        reader = platform(network.platform.type).hash_reader()
-        figures = await HashQuerier(network, reader, {state.cluster: client}).read_height(state) if reader else None
-        return (figures,) if figures else ()
+            if shape.metrics is not None:
+                return await read_figures(client, node.namespace, state.pod, shape.metrics, seconds) or ()
+            query = _find_height_query(shape)
+            if query is not None:
+                async with forward_target(client, node.namespace, state.pod, query.ports[node.role], seconds) as target:
+                    return [LedgerMetrics(state.cluster, node.organization, node.release, await query.read(target))]
+        return ()
+
+
+def _find_height_query(shape: LedgerShape) -> HeightQuery | None:
+    ledger = platform(shape.network.platform.type)
+    reader = ledger.hash_reader()
+    return HeightQuery(reader.PORTS, reader.read_height) if reader else ledger.checks().height_query
 
 
 def _list_readable_channels(shape: LedgerShape, state: NodeState) -> Sequence[str]:
@@ -130,8 +139,8 @@ def _list_readable_channels(shape: LedgerShape, state: NodeState) -> Sequence[st
     if state.state != "ready" or any(one.program == role and not one.has_metrics for one in state.answers):
         return ()
     if shape.metrics is None:
-        reader = platform(shape.network.platform.type).hash_reader()
-        return ("",) if reader is not None and role in reader.PORTS else ()
+        query = _find_height_query(shape)
+        return ("",) if query is not None and role in query.ports else ()
     if role not in shape.metrics.roles:
         return ()
     return ("",) if shape.metrics.block_period else shape.metrics.list_channels(state.node)

@@ -14,6 +14,7 @@ from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.reachability.probe_pod.service_checks import PodProbes
+from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import LedgerMetrics
@@ -25,6 +26,14 @@ if TYPE_CHECKING:
 
 #: (network, sending node, nodes that must receive the transaction) -> result
 BetweenNodes = Callable[["Network", NodeInterface, Sequence[NodeInterface]], Coroutine[object, object, CheckResult]]
+
+
+@dataclass(frozen=True, slots=True)
+class HeightQuery:
+    """How to read a node's block height. `ports` is keyed by role, and `read` raises ProbeError or ValueError."""
+
+    ports: Mapping[str, int]
+    read: Callable[[Target], Awaitable[int | None]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,6 +165,8 @@ class Checks:
     """Set if validators spread over several clusters keep increasing their round timeouts while they have no quorum."""
     node_metrics: Callable[[Network], NodeMetrics | None] = lambda network: None
     """The nodes' metrics. Without them, ledger health is based only on the number of ready pods."""
+    height_query: HeightQuery | None = None
+    """For the dashboard's pulse, if the ledger has blocks but neither `node_metrics` nor a `hash_reader`."""
     health: HealthChecks | None = None
     compare: Sequence[Callable[[Iterable[CheckResult], str], list[CheckResult]]] = ()
     """(results from all clusters, a cluster) -> the differences between that cluster's nodes and the others."""

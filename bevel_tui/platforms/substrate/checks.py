@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from bevel_tui.platforms.common.admin_ports import find_admin_ports
 from bevel_tui.platforms.common.checks import Checks
 from bevel_tui.platforms.common.exposure import NamespaceObjects, find_secret_readers
-from bevel_tui.platforms.substrate import probes
+from bevel_tui.platforms.substrate import best_block, probes
 from bevel_tui.platforms.substrate.expected_objects import GENESIS, SUDO_KEY, SUDO_SECRET
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
@@ -51,6 +51,7 @@ def _find_exposures(network: Network, organization: Organization, objects: Names
 CHECKS = Checks(
     find_exposures=_find_exposures,
     health=probes,
+    height_query=best_block.HEIGHT_QUERY,
     common=_describe_ledger,
     no_transaction="Bevel's Substrate image cannot sign transactions, and the funded account's key stays in the cluster",
 )

@@ -69,6 +69,10 @@ class NodesTab(Horizontal):
         log = self.query_one("#node-log")
         log.display = self.app.size.width >= _MIN_WIDTH_FOR_LOG and any(row.pod for row in self.rows.values())
         log.styles.width = log_width = int(width * _LOG_SHARE) if log.display else 0
+        # The details only need more than a line for a cause and its fix.
+        has_cause = any(row.cause for row in self.rows.values())
+        table.styles.max_height = None if has_cause else "85%"
+        self.query_one("#node").styles.min_height = None if has_cause else 2
         self._usage_seen = source.pulse.usage_revision
         self._vitals = {row.key: collect_vitals(row, source.snapshot, source.pulse.usage) for row in self.rows.values()}
         columns = draw_columns(list(self._vitals.values()), width - log_width - 1)
@@ -92,7 +96,8 @@ class NodesTab(Horizontal):
         elif row.cause is not None:
             box.show(draw_cause(self, self._source, [row.cause], canvas), row.key)
         else:
-            box.show(describe_node(self._vitals[row.key], canvas), row.key)
+            lines = describe_node(self._vitals[row.key], canvas)
+            box.show(lines[: box.content_region.height or None], row.key)
         self.follow_log()
 
     # ------------------------------------------------------------ the log

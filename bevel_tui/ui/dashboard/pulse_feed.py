@@ -47,7 +47,10 @@ class PulseFeed:
     def add_snapshot(self, snapshot: Snapshot) -> None:
         """Follow the snapshot's chains and pods from now on."""
         self._snapshot = snapshot
-        chains = list_chains(snapshot)
+        networks = {network.name for network in snapshot.networks}
+        # A snapshot may have no height for a chain without channels, even though its nodes report one.
+        chains = {key: ChainFacts() for key in self._histories if key.network in networks and not key.channel}
+        chains = dict(sorted((chains | list_chains(snapshot)).items()))
         for chain, facts in chains.items():
             if not self._is_probing:
                 chains[chain] = facts._replace(obstacle=_NOT_PROBING)

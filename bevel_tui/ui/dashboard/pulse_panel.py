@@ -44,13 +44,10 @@ class PulsePanel(Lines):
         source = self._source
         chains = []
         for key, facts in source.pulse.chains.items():
-            state = source.states[key.network]
+            situation = source.situations[key.network]
+            state = situation.state
             if state.has_nodes and state.name != "stopped":
-                chains.append(
-                    ChainPulse(
-                        key, facts, source.pulse.get_history(key), source.situations[key.network].outages, state.name
-                    )
-                )
+                chains.append(ChainPulse(key, facts, source.pulse.get_history(key), situation.outages, state.name))
         return chains
 
     def _choose_height(self) -> int:

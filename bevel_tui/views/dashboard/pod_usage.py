@@ -18,6 +18,8 @@ _SAMPLES = 4
 _BARS = "▁▂▃▄"
 #: the minimum scale of a chart, so that noise from an idle node does not look like load
 _QUIET_MILLICORES = 100.0
+#: keeps a steady load from filling the chart
+_HEADROOM = 1.3
 
 
 class Usage(NamedTuple):
@@ -57,7 +59,7 @@ def format_cpu(millicores: float) -> str:
 
 def draw_cpu_trend(millicores: Sequence[float]) -> str:
     """Draw CPU samples as a sparkline of fixed width."""
-    peak = max(_QUIET_MILLICORES, *millicores)
+    peak = max(_QUIET_MILLICORES, _HEADROOM * max(millicores))
     chart = "".join(_BARS[min(len(_BARS) - 1, int(len(_BARS) * sample / peak))] for sample in millicores)
     return chart.ljust(_SAMPLES)
 

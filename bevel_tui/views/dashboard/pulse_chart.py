@@ -9,6 +9,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from itertools import groupby
+from statistics import median
 from typing import NamedTuple
 
 from bevel_tui.records.chain_reading import ChainKey
@@ -33,6 +34,8 @@ _RATE_SECONDS = 20.0
 _IDLE_SECONDS = 10.0
 #: seconds for which the chart waits for the next sample before it moves on
 _SAMPLE_WAIT = 5.0
+#: bars end at this multiple of the usual rate, so that the backlog after a repair does not flatten the rest
+_MAX_BURST = 4
 _SUMMARY_WIDTH = 24
 _MAX_NAME_WIDTH = 22
 
@@ -156,12 +159,13 @@ def _draw_bars(chain: ChainPulse, counted: Counted, axis: _TimeAxis, rows: int) 
     """Return the cells of a chart, top row first. Measured traffic is drawn even during an outage."""
     rates = chain.history.list_rates(counted, axis.start, axis.step, axis.width)
     down = {column for one in chain.outages for column in axis.find_columns(one.start, chain.find_end(one))}
-    peak = max(rate or 0.0 for rate in rates)
+    busy = [rate for rate in rates if rate] or [0.0]
+    scale = min(max(busy), _MAX_BURST * median(busy))
     tallest = 8 * rows - (2 if rows == 1 else 4)  # in eighths of a row, leaving space below the line above
     chart = [[_BLANK] * len(rates) for _ in range(rows)]
     for column, rate in enumerate(rates):
         if rate:
-            eighths = max(2, round(tallest * rate / peak))
+            eighths = max(2, round(tallest * min(1.0, rate / scale)))
             for row in range(math.ceil(eighths / 8)):
                 chart[row][column] = (_BARS[min(8, eighths - 8 * row)], _COLOURS[counted])
         elif column in down:
@@ -192,9 +196,12 @@ def _join_cells(cells: Sequence[Span]) -> list[Span]:
 def _draw_axis(chain: ChainPulse, axis: _TimeAxis, canvas: Canvas, note: str = "") -> Line:
     """Label the outages, newest first, and then the ends of the axis, skipping labels that would overlap."""
     width = axis.width
+    rates = chain.history.list_rates("transactions", axis.start, axis.step, width)
     labels = []
     for outage in reversed(chain.outages):
         columns = axis.find_columns(outage.start, chain.find_end(outage))
+        while len(columns) > 1 and outage.end is not None and rates[columns[-1]]:
+            columns = columns[:-1]  # traffic resumes a few seconds before the health queries confirm it
         if columns:
             words = f" {_describe_outage(outage)} ".center(len(columns) - 2, "─")
             text = f"╰{words}{'─' if outage.end is None else '╯'}"

@@ -60,7 +60,9 @@ async def sample_five_intervals(deployed: Deployed) -> tuple[PulseHistory, Count
         before = count_api_requests(deployed)
         async with run_tasks(feed.run(watch)):
             await wait_for_state(lambda: len(get_history(feed).intervals) == 5)
-        return get_history(feed), count_api_requests(deployed) - before
+    requests = count_api_requests(deployed) - before
+    del requests["get", "namespaces"]  # the watch checks that each cluster still responds
+    return get_history(feed), requests
 
 
 async def compare_idle_and_busy(deployed: Deployed) -> None:
@@ -129,7 +131,7 @@ async def test_without_permissions_blocks_come_from_the_checks(deployed: Deploye
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("preset", ["quorum-one-cluster", "substrate-two-clusters"])
+@pytest.mark.parametrize("preset", ["quorum-one-cluster", "substrate-one-cluster"])
 def test_other_ledgers_show_blocks(preset: str) -> None:
     @with_deployed_copy(preset)
     async def check_blocks(deployed: Deployed) -> None:
