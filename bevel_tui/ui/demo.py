@@ -168,8 +168,9 @@ class DemoApp(BevelApp):
         for banner in self.screen.query("#guide").results(Static):
             if banner.content != guide.banner:
                 banner.update(guide.banner)
-        for line in self.screen.query("#client").results(Static):
-            self._show_client(line)
+        for screen in self.screen_stack[-2:]:  # the line stays visible behind a dialog
+            for line in screen.query("#client").results(Static):
+                self._show_client(line)
 
     def _show_client(self, line: Static) -> None:
         report = self.client_report
