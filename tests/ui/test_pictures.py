@@ -58,6 +58,25 @@ def test_the_recording_is_small_and_shows_no_local_paths() -> None:
     assert re.findall(r"/(?:tmp|home|Users|var)/|--kubeconfig", RECORDING.read_text(encoding="utf-8")) == []
 
 
+def find_first_appearance(phrase: str) -> float:
+    """Return the fraction of the recording that has played when a phrase is first visible."""
+    moments = []
+    for timing, *texts in ET.parse(RECORDING).iterfind("*[@display]"):
+        if any(phrase in (text.text or "") for text in texts):
+            index = timing.attrib["values"].split(";").index("inline")
+            moments.append(float(timing.attrib["keyTimes"].split(";")[index]))
+    assert moments, f"The recording never shows {phrase!r}."
+    return min(moments)
+
+
+def test_the_recording_reaches_the_outage_and_its_repair_in_its_first_half() -> None:
+    story = ("survives the loss of any one cluster", "steps done", "Client is writing", "DOWN", "The repair of")
+    review, deployment, traffic, outage, repair = map(find_first_appearance, story)
+    assert review < deployment < traffic < outage < repair < 0.5
+    assert outage <= find_first_appearance("Client cannot write") < repair
+    assert deployment < 0.15
+
+
 def test_nothing_is_loaded_by_a_picture() -> None:
     for path in FOLDER.rglob("*.svg"):
         tags = re.findall(r"<[^>]*>", path.read_text(encoding="utf-8"))
