@@ -207,7 +207,7 @@ class IncidentTab(Horizontal):
         evidence = self.query_one("#evidence", Lines)
         canvas = Canvas(evidence.room, 2)
         lines = draw_evidence(row.chain, row.link, canvas, is_cut=is_cut)
-        evidence.styles.height = min(len(lines) + 1, max(4, self.size.height * 3 // 5))
+        evidence.styles.height = min(len(lines) + 1, max(4, self.size.height * 2 // 3))
         evidence.show(lines, row.key)
         recent = [draw_rule("Recent changes", canvas)]
         entries = self._source.list_history()

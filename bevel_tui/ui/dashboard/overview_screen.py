@@ -329,6 +329,8 @@ class DashboardScreen(NetworkScreen):
             self._open_place(index_places(self.source.overview).get(DrawingPart(subject.cluster)), subject.namespace)
         elif subject is not None:
             self.action_inspect("events")
+        else:  # a change of the network's state
+            self.action_tab("findings")
 
     def on_incident_story_link_opened(self) -> None:
         """Open the selected link's finding or object. A link that has neither leads to its cause."""

@@ -108,9 +108,9 @@ class ChangeHistory:
                 yield ChangeEntry(node.workload, "ok", f"{node.name} is running again.")
             if (node.step.cluster, node.step.namespace) == repairing:
                 continue
-            if node.condition.state == "failed" and key not in self._reported_nodes:
+            if node.condition.state == "failed" and not node.has_ready_pod and key not in self._reported_nodes:
                 self._reported_nodes.add(key)
-                yield ChangeEntry(node.workload, "failed", f"{node.name} has failed ({node.condition.words}).")
+                yield ChangeEntry(node.workload, "failed", f"{node.name} is down ({node.condition.words}).")
             if _has_restarted(node, earlier.get(node.name, node)):
                 yield ChangeEntry(node.workload, "warning", f"{node.name} restarted ({node.restarts} in total).")
 

@@ -22,7 +22,7 @@ from bevel_tui.views.finding_groups import describe_cause, describe_locations, g
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.situation.causes import MarkedCause, is_expected
 from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, Situation
-from bevel_tui.views.situation.node_marks import is_about_node
+from bevel_tui.views.situation.node_marks import FAULTY, is_about_node
 from bevel_tui.views.situation.periods import convert_time, find_failure_time
 from bevel_tui.views.state_labels import CAUSE, SUSPECT
 
@@ -32,7 +32,8 @@ _MAX_EVENTS = 4
 #: nodes whose names take more characters are only counted
 _LONGEST_NAMES = 45
 #: the node labels that can complete "the node is"
-_ADJECTIVES = frozenset({"unreachable", "isolated", "behind", "ahead", "stalled", "faulty", "suspected", "lost"})
+_ADJECTIVES = frozenset({"unreachable", "isolated", "behind", "ahead", "stalled", "suspected", "lost"})
+_NO_CAUSE = "No cause has been found yet."
 _KEEP_WATCHING = "The checks repeat automatically. If this persists, test every connection with `bevel-tui check`."
 _CLIENT_ANSWERS = {"yes": "can", "no": "cannot", "unknown": "may be unable to"}
 _MEMBER_ANSWERS = {"yes": "counts", "no": "is missing", "unknown": "could not be checked"}
@@ -79,12 +80,14 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
     time = convert_time(snapshot, root.cluster, parse_time(change.when)) if change else None
     if change and root.code == "CHANGED":
         sentence = describe_manual_change(change)
+    elif root.code == OUTAGE and root.blames:  # the next links name the failed nodes
+        sentence = _NO_CAUSE
     elif fix.change:
         sentence = f"{sentence.removesuffix('.')}: {fix.change}."
     if len(roots) > 1 and root.code != "WL-ZERO":
         sentence += f" This affects {describe_locations(roots)}."
     subject = _get_subject(root)
-    places = [f"Location: {place}" for place in fix.places]
+    places = [f"Location: {place}" for place in fix.places if root.kind not in ("Cluster", "Ledger")]
     evidence = (*fix.details, *fix.evidence, *_list_events(snapshot, subject), *places)
     link = ChainLink(root.id, "cause", mark, sentence, subject, evidence, root, root.trace, time)
     return CausalChain(tuple(roots), (link,), fix, is_warning=mark not in (CAUSE, SUSPECT))
@@ -105,7 +108,9 @@ def _follow_cause(
             "effect", "effect", first.severity, get_short_cause(first), _get_subject(first), _quote(effects), first
         )
     is_repetition = root.facts.names_node or (root.kind == "Ledger" and root.code != OUTAGE)
-    if nodes and not (is_repetition and any(node.is_cause and node.has_ready_pod for node in nodes)):
+    # A node whose only fault is the cause itself adds nothing to the story.
+    has_symptom = any(node.condition.words != FAULTY for node in nodes)
+    if has_symptom and not (is_repetition and any(node.is_cause and node.has_ready_pod for node in nodes)):
         yield _describe_nodes(snapshot, nodes, [one for one in symptoms if one not in effects])
     needed = {str(state.node) for state in health.nodes if state not in health.tolerated}
     reaches_ledger = any(finding.kind == "Ledger" for finding in (root, *consequences))
@@ -116,7 +121,7 @@ def _follow_cause(
 
 
 def _describe_unexplained(snapshot: Snapshot, health: Health, situation: Situation) -> CausalChain:
-    sentence = "No cause has been found yet."
+    sentence = _NO_CAUSE
     links = [ChainLink(f"unexplained/{situation.network}", "cause", "unknown", sentence, None, (situation.state.text,))]
     nodes = [node for node in situation.nodes if not node.condition.is_working]
     if nodes:
@@ -195,7 +200,7 @@ def _quote(findings: Iterable[Finding]) -> tuple[str, ...]:
 
 
 def _list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[str]:
-    """Return an object's latest warning events."""
+    """Return an object's latest warning event for each reason."""
     cluster = snapshot.cluster(subject.cluster)
     events = []
     for event in cluster.of("Event") if cluster else ():
@@ -203,7 +208,8 @@ def _list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[str]:
         if event.type == "Warning" and (about.kind, about.namespace or None, about.name) == subject[1:]:
             events.append(event)
     events.sort(key=lambda event: event.last_seen_at or 0.0)
-    return list(dict.fromkeys(f"Event {event.reason}: {event.message}" for event in events[-_MAX_EVENTS:]))
+    messages = {event.reason: event.message for event in events[-_MAX_EVENTS:]}
+    return [f"Event {reason}: {message}" for reason, message in messages.items()]
 
 
 def _find_change(snapshot: Snapshot, root: Finding) -> ChangedObject | None:
@@ -216,7 +222,7 @@ def _find_change(snapshot: Snapshot, root: Finding) -> ChangedObject | None:
 
 def describe_manual_change(change: ChangedObject) -> str:
     """Describe a manual change in a sentence that does not go out of date."""
-    means = f"with {change.by}" if change.by else "manually"
+    means = f" with {change.by}" if change.by else ""
     if change.fields in ((CREATED,), (DELETED,)):
-        return f"{name_object(change)} was {'created' if change.fields == (CREATED,) else 'deleted'} {means}."
-    return f"{name_object(change)} was changed {means} ({describe_fields(change)})."
+        return f"{name_object(change)} was {'created' if change.fields == (CREATED,) else 'deleted'}{means}."
+    return f"{name_object(change)} was changed{means} ({describe_fields(change)})."

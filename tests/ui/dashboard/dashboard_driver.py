@@ -32,6 +32,7 @@ async def dashboard(
 async def drawn(pilot: Pilot[Any], source: SnapshotSource, revision: int) -> None:
     """Until the screen shows that many snapshots and actions."""
     while source.revision < revision and source.problem is None:
+        assert pilot.app._exception is None
         await pilot.pause(0.02)
     redraw = getattr(pilot.app.screen, "redraw", None)
     if redraw is not None:

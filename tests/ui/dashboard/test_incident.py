@@ -1,0 +1,92 @@
+"""The incident page: when it opens, what fits on a small terminal, and what its keys may do."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from bevel_tui.records.snapshot_file import load
+from bevel_tui.ui.dashboard.incident_tab import IncidentTab
+from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
+from bevel_tui.ui.dashboard.overview_tabs import OverviewTabs
+from tests.stories import T0
+from tests.ui.dashboard.dashboard_driver import dashboard, drawn, text
+from tests.ui.dashboard.recorded import Played, cluster_dead, healthy, image_gone, scaled_to_zero
+from tests.ui.snapshot import picture, settle, wait_for_text
+
+REAL = Path(__file__).parents[2] / "diagnosis" / "real"
+
+
+async def test_a_new_incident_opens_the_page_once_the_user_is_idle():
+    played = Played(healthy())
+    async with dashboard(played, (80, 24)) as (pilot, source):
+        tabs = pilot.app.screen.query_one(OverviewTabs)
+        await pilot.press("4")
+        played.queue.put_nowait(image_gone())
+        await drawn(pilot, source, 2)
+        assert tabs.current == "timeline"
+        source.clock = lambda: T0 + 11
+        await drawn(pilot, source, 2)
+        assert tabs.current == "findings" and "DEGRADED for 11 s" in picture(pilot.app)
+        await pilot.press("3")
+        source.clock = lambda: T0 + 60
+        await drawn(pilot, source, 2)
+        assert tabs.current == "nodes"
+
+
+async def test_a_command_for_kubernetes_nodes_is_copied_and_not_run():
+    snapshot = healthy()
+    east, west = snapshot.clusters
+    nodes = tuple({**node, "spec": {"unschedulable": True}} for node in east.objects["Node"])
+    snapshot = replace(snapshot, clusters=(replace(east, objects={**east.objects, "Node": nodes}), west))
+    async with dashboard(Played(snapshot), (80, 24)) as (pilot, source):
+        assert "Incident (1 warning)" in picture(pilot.app)
+        assert pilot.app.screen.query_one(OverviewTabs).current == "nodes"
+        await pilot.press("1", "y", "enter")
+        await settle(pilot)
+        names = " ".join(node["metadata"]["name"] for node in nodes)
+        assert pilot.app.clipboard == f"kubectl --context bevel-east uncordon {names}"
+        assert source.actions(source.diagnosis.roots[0]) == ()
+
+
+async def test_the_cursor_walks_through_independent_causes_and_opens_a_links_object():
+    async with dashboard(Played(cluster_dead(image_gone())), (80, 24)) as (pilot, _):
+        tab = pilot.app.screen.query_one(IncidentTab)
+        first = tab.selected.chain
+        await pilot.press(*["down"] * len(first.links))
+        await settle(pilot)
+        assert {first.fix.code, tab.selected.chain.fix.code} == {"POD-IMG-NOTFOUND", "API-DOWN"}
+        await pilot.press("down", "enter")
+        await settle(pilot)
+        assert isinstance(pilot.app.screen, ObjectScreen)
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("readonly", [False, True])
+async def test_read_only_shows_the_command_instead_of_the_repair(readonly):
+    async with dashboard(Played(scaled_to_zero("validator-1")), (80, 24), readonly=readonly) as (pilot, _):
+        story = text(pilot.app.screen, "story")
+        assert ("Copy" in story, "Undo manual changes" in story) == (readonly, not readonly)
+
+
+@pytest.mark.repeated
+async def test_a_wide_page_follows_the_log_of_the_failing_container():
+    played = Played(load(REAL / "fabric-damaged-index.json.gz"))
+    async with dashboard(played, (140, 40)) as (pilot, _):
+        await wait_for_text(pilot, "red?")
+        assert played.followed[-1] == ("fabric-peernode-peer0-0", "peer0")
+
+
+@pytest.mark.repeated
+async def test_the_story_and_fix_of_every_real_fault_fit_a_small_terminal():
+    played = Played(healthy())
+    hidden = []
+    async with dashboard(played, (80, 24)) as (pilot, source):
+        for revision, path in enumerate(sorted(REAL.glob("*.json.gz")), start=2):
+            played.queue.put_nowait(load(path))
+            await drawn(pilot, source, revision)
+            story = pilot.app.screen.query_one("#story")
+            folded = len(source.list_chains()) - 1
+            if story.line_count - folded > story.size.height:
+                hidden.append(f"{path.name}\n{picture(pilot.app)}")
+    assert not hidden, "\n".join(hidden)
