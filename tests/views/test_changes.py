@@ -74,7 +74,7 @@ def test_an_observed_outage_has_a_start_and_an_end():
         ("ok", "The ledger works again. It was down for 20 s."),
         ("ok", "The incident is resolved: the network is healthy."),
     ]
-    assert watch.situation.outages == (Outage(START + 10, START + 20, START + 30),)
+    assert watch.situation.outages == (Outage(START + 10, START + 30, START + 30),)
 
 
 def test_an_outage_that_began_unobserved_has_a_minimum_length():

@@ -124,9 +124,9 @@ def _compare_states(current: Situation, previous: Situation | None) -> Iterator[
     state = current.state
     was = previous.state.name if previous else "asking"
     if previous and previous.open_outage and not current.open_outage and state.has_nodes:
-        outage = previous.open_outage
+        outage = current.outages[-1]
         is_exact = outage.is_start_known and was == "down"
-        length = format_period((current.taken if is_exact else outage.last_seen) - outage.start, is_exact=is_exact)
+        length = format_period(outage.last_seen - outage.start, is_exact=is_exact)
         yield "ok", f"The ledger works again. It was down for {length}."
     if state.name in (was, "asking"):
         return

@@ -24,8 +24,8 @@ from bevel_tui.views.state_labels import CAUSE, SUSPECT
 class Outage(NamedTuple):
     """A period in which the ledger accepted no transactions.
 
-    `end` is None until the ledger is seen to work again, or is stopped on purpose. `last_seen` is when it was last
-    confirmed to be down; after that, an open outage is only unknown. Without `is_start_known`, it may have begun earlier.
+    `end` is None until the ledger is seen to work again, or is stopped on purpose. `last_seen` is when the state stopped
+    saying Down; the rest of the outage is only unknown. Without `is_start_known`, it may have begun earlier.
     """
 
     start: float

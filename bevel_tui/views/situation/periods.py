@@ -49,7 +49,8 @@ def add_periods(current: Situation, previous: Situation | None, snapshot: Snapsh
     is_working = state.name == "running" or evaluate_health(snapshot, network).answer == "yes"
     outages = list(previous.outages)
     if previous.open_outage and (is_working or not state.has_nodes):
-        outages[-1] = outages[-1]._replace(end=now)
+        last_seen = now if previous.state.name == "down" else outages[-1].last_seen
+        outages[-1] = outages[-1]._replace(last_seen=last_seen, end=now)
     elif previous.open_outage and state.name == "down":
         outages[-1] = outages[-1]._replace(last_seen=now)
     elif state.name == "down":

@@ -166,12 +166,14 @@ async def test_each_change_opens_its_subject_and_has_actions(snapshot):
         await drawn(pilot, source, 2)
         await press(pilot, "4")
         snapshot(pilot, "dashboard-changes")
-        for screen in (FindingScreen, ObjectScreen):
-            await press(pilot, "enter")
+        for screen in (ObjectScreen, FindingScreen):
+            await press(pilot, "down", "enter")
             assert isinstance(pilot.app.screen, screen)
             await press(pilot, "escape", "a")
             assert isinstance(pilot.app.screen, Dialog)
-            await press(pilot, "escape", "end")
+            await press(pilot, "escape")
+        await press(pilot, "home", "enter")
+        assert pilot.app.focused.id == "story"
 
 
 async def test_logs_are_filtered_and_show_full_lines_on_demand():
