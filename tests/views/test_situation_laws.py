@@ -24,7 +24,7 @@ from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.state_labels import CAUSE, strip_styles, style
 from bevel_tui.views.text_width import Canvas
 from tests.diagnosis.fixture_files import FILES, read
-from tests.diagnosis.ledger_snapshots import take
+from tests.diagnosis.ledger_snapshots import besu_pages, describe, each, take
 
 STORED = sorted(Path(__file__).parents[1].rglob("*.json.gz"))
 
@@ -116,3 +116,12 @@ def test_views_agree_on_the_other_ledgers(ledger):
     assert lost in [
         node.name for node in check_agreement(take(facts, lambda node: "", lost=[lost])).nodes if node.is_cause
     ]
+
+
+def test_the_side_of_a_partition_that_has_the_quorum_keeps_working():
+    network = describe("besu", ("bank", "east", 2, 0), ("fund", "west", 2, 0), ("shop", "north", 2, 0))
+    situation = check_agreement(take(network, besu_pages(each(3, 3, 1), each(2, 2, 200))))
+    marks = {(node.step.cluster, node.mark) for node in situation.nodes}
+    assert marks == {("east", "ok"), ("west", "ok"), ("north", "affected")}
+    assert situation.places == {("cluster", "north", ""): "failed"}
+    assert situation.quorums[0].count_members("yes") == 4

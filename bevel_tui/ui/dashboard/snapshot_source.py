@@ -232,11 +232,12 @@ class SnapshotSource:
     def describe_repair(self, actions: Sequence[Action], subjects: Sequence[Subject]) -> AppliedRepair:
         """Record the problems before a repair starts. `subjects` are the findings or objects that it is meant for."""
         first = actions[0]
+        names = [action.subject or action.name for action in actions]
         targets = find_targets(self.diagnosis, subjects)
         owner = find_network_name(self.snapshot, first.cluster, first.namespace) if self.snapshot else None
         unrelated = (one.id for one in self.diagnosis.findings if self.diagnosis.chain(one)[-1].id not in targets)
         return AppliedRepair(
-            subject=join_names([action.subject or action.name for action in actions], most=2),
+            subject=join_names(names) if len(names) <= 2 else f"{names[0]} and {len(names) - 1} more",
             cluster=first.cluster,
             namespace=first.namespace,
             network=first.network or owner or "",

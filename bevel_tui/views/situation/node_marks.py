@@ -121,7 +121,7 @@ def _evaluate_ready_node(state: NodeState, health: Health) -> NodeCondition:
                 return NodeCondition(AFFECTED, words, broken.reason)
             return NodeCondition("warning" if still_responds else "failed", words, broken.reason)
     others = sorted({end for cut in health.cuts if state.cluster in cut for end in cut} - {state.cluster})
-    if others:
+    if others and not _is_with_quorum(state, health):
         return NodeCondition("warning", "isolated", f"its cluster has no connection to {join_names(others)}")
     if any(figures.has_leader is False for figures in state.figures):
         return NodeCondition(AFFECTED if health.failed_nodes else "warning", "no leader")
@@ -130,6 +130,12 @@ def _evaluate_ready_node(state: NodeState, health: Health) -> NodeCondition:
     if state.is_working:
         return NodeCondition("ok", "healthy")
     return NodeCondition("ok", "running", "not checked yet")
+
+
+def _is_with_quorum(state: NodeState, health: Health) -> bool:
+    """Return whether a node is on the side of a partition that keeps the ledger working."""
+    is_reached = all(state.node in count.possible for count in health.quorums if count.service.kind == "consensus")
+    return health.answer == "yes" and is_reached and state.node.organization not in health.blocked
 
 
 def _describe_pods(pods: Sequence[Pod]) -> str:
