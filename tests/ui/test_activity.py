@@ -18,17 +18,18 @@ OWN_WORKERS = {
     "uses show_activity for the part that the user waits for": "clusters._switch_source ledger_screen.on_mount "
     "start._watch_networks overview_screen.on_mount",
     "streams into a panel that says when it is still empty": "object_and_logs_screen._restart_logs log_pane._read_log pulse_panel.draw",
-    "nobody waits for it": "dialog.on_mount ledger_screen.on_mount settings._find_locks start._warm_up",
+    "nobody waits for it": "demo._show_dashboard dialog.on_mount ledger_screen.on_mount settings._find_locks start._warm_up",
     "a run has its own screen": "session.__init__",
 }
 #: Event handlers and actions that only await widgets. Awaiting anything slower there would freeze the screen.
 AWAITING_HANDLERS = {
     "app": "action_interrupt action_quit on_unmount",
-    "clusters": "action_use on_data_table_row_selected on_form_completed",
+    "clusters": "_show_fields action_use on_data_table_row_selected on_form_completed",
     "demo": "action_quit",
     "form": "on_more_toggled",
     "key_order": "action_act_like on_event",
-    "organizations": "action_add action_move action_remove action_tab on_form_completed on_mount on_tab_chosen",
+    "organizations": "_edit_selected action_add action_move "
+    "action_remove action_tab on_form_completed on_mount on_tab_chosen",
     "platform": "on_choice_changed",
     "settings": "action_edit on_click",
     "start": "on_unmount",

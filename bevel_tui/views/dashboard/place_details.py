@@ -1,6 +1,6 @@
 """Describe the cluster or organization that is selected in the dashboard's map.
 
-A small map shows only the names of clusters, so the details also list the selected cluster's organizations.
+A small map shows only the names of clusters, so the details also list their organizations.
 """
 
 from __future__ import annotations
@@ -16,6 +16,8 @@ PlaceRow = ClusterRow | OrganizationRow
 #: The name of the row for a cluster's gateway and other shared components. No organization can have it.
 _SHARED = "(gateway)"
 _LABEL_WIDTH = 12
+#: Lines that are always reserved for the facts, so that the table keeps its height as the cursor moves
+_FACT_LINES = 4
 
 
 def index_places(overview: Overview) -> dict[DrawingPart, PlaceRow]:
@@ -29,15 +31,15 @@ def index_places(overview: Overview) -> dict[DrawingPart, PlaceRow]:
 
 
 def draw_place(rows: dict[DrawingPart, PlaceRow], selected: DrawingPart, canvas: Canvas) -> RenderedDrawing:
-    """Draw a table of the selected cluster, scrolled to the selected row, and the facts about that row below it."""
+    """Draw the page of the table that has the selected row, and the facts about that row below it."""
     facts: list[Line] = []
     for label, text in _list_facts(rows[selected]).items():
         for index, line in enumerate(wrap(Canvas(canvas.width - _LABEL_WIDTH), text) if text else ()):
             facts.append(((("" if index else label).ljust(_LABEL_WIDTH), "dim"), *line))
-    parts = [part for part in rows if part.cluster == selected.cluster]
+    parts = list(rows)
     width = min(canvas.width // 3, max(cell_len(_format_name(part)) for part in parts))
-    room = max(1, canvas.height - len(facts) - 2)
-    top = max(0, parts.index(selected) - room + 1)
+    room = max(1, canvas.height - max(_FACT_LINES, len(facts)) - 2)
+    top = max(0, min(parts.index(selected) // room * room, len(parts) - room))
     titles = f"  {'':<{width}}  {'State':<12}{'Pods':<8}{'Releases':<10}Ledger"
     picture = RenderedDrawing([canvas.fit((titles, "dim"))], {})
     for number, part in enumerate(parts[top : top + room], start=1):
