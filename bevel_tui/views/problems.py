@@ -165,12 +165,17 @@ def list_paragraphs(
         label = " " * hang
     if problem.effect in EFFECTS:
         paragraphs.append(Paragraph(((label, "dim"), (EFFECTS[problem.effect], "yellow")), hang))
-    if problem.command and problem.command not in problem.remedy:
+    if has_separate_command(problem):
         prompt = margin + (labels.reading if problem.effect == "reads" else labels.command)
         paragraphs.append(Paragraph(((prompt, "dim"), (problem.command, "cyan")), len(prompt), is_command=True))
     if evidence:
         paragraphs += [Paragraph(((f"{margin}| {fact}", "dim"),), indent + 2) for fact in problem.evidence]
     return paragraphs
+
+
+def has_separate_command(problem: Problem) -> bool:
+    """Return whether a problem has a command that its remedy does not already quote."""
+    return bool(problem.command) and problem.command not in problem.remedy
 
 
 def _list_trace_paragraphs(problem: Problem, label: str, *, unicode: bool) -> list[Paragraph]:

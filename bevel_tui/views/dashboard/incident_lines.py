@@ -8,7 +8,7 @@ from itertools import groupby
 from bevel_tui.diagnosis.health.model import Answer
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.views.problems import EFFECTS
+from bevel_tui.views.problems import EFFECTS, has_separate_command
 from bevel_tui.views.situation.model import CausalChain, ChainLink, QuorumMeter, Situation
 from bevel_tui.views.state_labels import Line, Span, glyph, style
 from bevel_tui.views.text_width import Canvas, command, measure, wrap, wrap_briefly, wrap_fact
@@ -80,7 +80,7 @@ def draw_fix(fix: Problem, keys: Sequence[tuple[str, str]], canvas: Canvas) -> l
         lines += wrap(canvas, (" " * len(label) if lines else label, "bold"), paragraph.strip(), hang=len(label))
     margin = " " * len(label)
     lines += wrap_fact(canvas, margin, EFFECTS.get(fix.effect, ""), "yellow")
-    if fix.command and fix.command not in fix.remedy:
+    if has_separate_command(fix):
         first, *rest = command(canvas, fix.command, indent=len(label))
         lines += [(("See  " if fix.effect == "reads" else "Run  ", "dim"), *first[1:]), *rest]
     buttons = [span for key, text in keys for span in (("  ", ""), (f" {key} ", "reverse cyan"), (f" {text}", "bold"))]
