@@ -73,11 +73,12 @@ def test_the_history_is_bounded_and_survives_a_clock_that_is_set_back() -> None:
 
 def test_an_outage_is_a_labelled_gap_and_a_missing_sample_is_not() -> None:
     readings = read_busy(0, 10) + read_busy(30, 40)
-    assert draw_chain(readings, 40, outages=[Outage(10, 28, 30)]) == [
+    assert draw_chain(readings, 40, outages=[Outage(10, 30, 30)]) == [
         "Transactions  ▆▆▆▆▆▆▆▆▆▆╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▆▆▆▆▆▆▆▆▆▆  3.0 tx/s",
         "Blocks        ▆▆▆▆▆▆▆▆▆▆╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▆▆▆▆▆▆▆▆▆▆  block 40, 0 s ago",
-        "              40 s ago  ╰─── down 20 s ────╯       now",
+        "              40 s ago  ╰─── down 20 s ────╯       now  channel orders",
     ]
+    assert "╰ down at least 8 s ╯" in draw_chain(readings, 40, outages=[Outage(10, 18, 30)])[2]
     assert draw_chain(readings, 40)[0] == "Transactions  ▆▆▆▆▆▆▆▆▆▆····················▆▆▆▆▆▆▆▆▆▆  3.0 tx/s"
 
 
@@ -98,11 +99,9 @@ def test_a_channel_without_blocks_is_idle_only_while_it_works_and_is_sampled() -
 def test_a_backlog_after_a_repair_does_not_flatten_the_chart() -> None:
     later = [replace(one, transactions=one.transactions + 900) for one in read_busy(22, 40)]
     chain = ChainPulse(ORDERS, ChainFacts(), record(read_busy(0, 20) + later))
-    assert strip_styles(draw_pulse([chain], 40, Canvas(80, 7))[3]).split()[1:] == [
-        "▇" * 20 + "██" + "▇" * 18,
-        "peak",
-        "453",
-    ]
+    above, baseline = map(strip_styles, draw_pulse([chain], 40, Canvas(80, 7))[2:4])
+    assert above.split() == ["██", "peak", "453"]
+    assert baseline.split()[1] == "▇" * 20 + "██" + "▇" * 18
 
 
 def test_nodes_without_a_transaction_counter_show_only_blocks() -> None:

@@ -11,6 +11,7 @@ from bevel_tui.views.text_width import Canvas
 _REDRAW_PERIOD = 0.5
 #: The terminal height from which the charts are taller than one line
 _MIN_TALL_HEIGHT = 30
+_INCIDENT_LINES = 4
 
 
 class PulsePanel(Lines):
@@ -37,7 +38,8 @@ class PulsePanel(Lines):
         if self.screen.is_current:
             canvas = Canvas(self.app.size.width - 2, self._choose_height())
             lines = draw_pulse(self._list_chains(), source.pulse.clock(), canvas)
-            self.styles.height = len(lines)
+            has_margin = len(lines) > _INCIDENT_LINES
+            self.styles.height = len(lines) + has_margin
             self.show(lines)
 
     def _list_chains(self) -> list[ChainPulse]:
@@ -55,4 +57,4 @@ class PulsePanel(Lines):
         has_incident = self._source.has_incident
         if height < _MIN_TALL_HEIGHT:
             return 1 if has_incident else 3
-        return 4 if has_incident else min(10, (height - 18) // 3)
+        return _INCIDENT_LINES if has_incident else min(10, (height - 18) // 3)

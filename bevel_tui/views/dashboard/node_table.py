@@ -15,6 +15,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.dashboard.node_rows import NodeRow
 from bevel_tui.views.dashboard.pod_usage import Usage, UsageHistory, draw_cpu_trend, format_cpu, format_memory
 from bevel_tui.views.drawing import name_role
+from bevel_tui.views.overview import list_node_metrics
 from bevel_tui.views.state_labels import Line, Span, glyph, strip_styles, style
 from bevel_tui.views.text_width import Canvas, measure, wrap
 from bevel_tui.views.time_formats import format_time_left
@@ -34,6 +35,8 @@ class NodeVitals(NamedTuple):
     row: NodeRow
     usage: Usage | None
     certificate: Certificate | None
+    #: how many blocks it was behind the highest node when all were last queried
+    lag: int = 0
 
 
 def sort_nodes(rows: Sequence[NodeRow]) -> list[NodeRow]:
@@ -54,7 +57,18 @@ def collect_vitals(row: NodeRow, snapshot: Snapshot, history: UsageHistory) -> N
         return NodeVitals(row, None, None)
     place = (row.workload.cluster, row.workload.namespace or "")
     hosts = {endpoint.host for endpoint in row.endpoints if endpoint.host}
-    return NodeVitals(row, history.find(*place, row.pod), find_node_certificate(snapshot, *place, row.name, hosts))
+    certificate = find_node_certificate(snapshot, *place, row.name, hosts)
+    return NodeVitals(row, history.find(*place, row.pod), certificate, _measure_lag(row, snapshot))
+
+
+def _measure_lag(row: NodeRow, snapshot: Snapshot) -> int:
+    """Return the lag on the node's worst channel. Its height would look stale beside the pulse, which is read more often."""
+    lag = 0
+    for own in list_node_metrics(snapshot, row.organization.place):
+        if own.node == row.name and own.height is not None:
+            same_chain = (one for one in snapshot.ledgers if (one.network, one.channel) == (own.network, own.channel))
+            lag = max(lag, max(one.height or 0 for one in same_chain) - own.height)
+    return lag
 
 
 def name_node(row: NodeRow) -> str:
@@ -91,14 +105,14 @@ def _choose_titles(columns: Mapping[str, Sequence[Line]], room: int) -> set[str]
 
 
 def _make_cells(node: NodeVitals, *, has_networks: bool) -> dict[str, Line]:
-    row, usage, certificate = node
+    row, usage, certificate, lag = node
     place = row.organization.place
     state = row.condition.state
     spans = {
         "Network": (place.network if has_networks else "", "dim"),
         "Cluster": (place.cluster, "dim"),
         "State": (row.condition.words, style(state)),
-        "Block": _MISSING if row.height is None else (f"{row.height:,}", ""),
+        "Block": _MISSING if row.height is None else (f"-{lag:,}" if lag else "latest", ""),
         "Peers": _MISSING if row.peers is None else (str(row.peers), ""),
         "Restarts": (str(row.restarts), "yellow" if row.restarts else "dim") if row.pod else _MISSING,
         "CPU": (format_cpu(usage.millicores[-1]).rjust(3), "") if usage else _MISSING,
@@ -124,12 +138,14 @@ def _draw_time_left(seconds: float) -> Span:
 
 
 def describe_node(node: NodeVitals, canvas: Canvas) -> list[Line]:
-    """Draw the details that do not fit in the table, including why a figure is missing."""
-    row, usage, certificate = node
+    """Draw the details that do not fit in the table."""
+    row, usage, certificate, lag = node
+    behind = f", {lag:,} behind the highest node" if lag else ""
     state, words, reason = row.condition
     lines = wrap(canvas, (words.capitalize(), style(state)), f": {reason}", hang=0) if reason else []
     facts = {
         "Address": row.addresses[0] if row.addresses else "",
+        "Block": "" if row.height is None else f"{row.height:,} when last queried{behind}",
         "Certificate": _describe_certificate(certificate),
         "Usage": "unknown: the metrics API has no sample, or cannot be read" if row.pod and usage is None else "",
         "Pod": f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else "",
@@ -141,7 +157,7 @@ def describe_node(node: NodeVitals, canvas: Canvas) -> list[Line]:
 
 def _describe_certificate(certificate: Certificate | None) -> str:
     if certificate is None:
-        return "none found in readable Secrets or TLS handshakes"
+        return ""
     day = format_day(certificate.not_after)
     if certificate.left <= 0:
         return f"expired on {day} ({certificate.place})"

@@ -36,6 +36,7 @@ _IDLE_SECONDS = 10.0
 _SAMPLE_WAIT = 5.0
 #: bars end at this multiple of the usual rate, so that the backlog after a repair does not flatten the rest
 _MAX_BURST = 4
+_TALL_ROWS = 3
 _SUMMARY_WIDTH = 24
 _MAX_NAME_WIDTH = 22
 
@@ -51,9 +52,7 @@ class ChainPulse(NamedTuple):
 
     def find_end(self, outage: Outage) -> float | None:
         """Return until when the ledger is known to have been down, or None if it is down now."""
-        if outage.end is None:
-            return None if self.state == "down" else outage.last_seen
-        return outage.end
+        return None if outage.end is None and self.state == "down" else outage.last_seen
 
     @property
     def has_transactions(self) -> bool:
@@ -101,12 +100,13 @@ def draw_pulse(chains: Sequence[ChainPulse], now: float, canvas: Canvas) -> list
         rows_for_blocks = max(1, rows // 3)
         chart = _draw_bars(chain, "transactions", axis, rows - rows_for_blocks)
         notes = [_describe_traffic(chain, now), _describe_peak(chain, axis)]
-        lines += _label_chart(chart, ["Transactions", chain.key.channel], notes, axis, canvas)
+        lines += _label_chart(chart, "Transactions", notes, axis, canvas)
     else:
         rows_for_blocks = max(1, rows // 2)
     notes = [(_describe_block(chain, now), ""), (_format_rate(chain.history, "blocks", now), "dim")]
-    lines += _label_chart(_draw_bars(chain, "blocks", axis, rows_for_blocks), ["Blocks"], notes, axis, canvas)
-    return [*lines, _draw_axis(chain, axis, canvas)] if has_axis else lines
+    lines += _label_chart(_draw_bars(chain, "blocks", axis, rows_for_blocks), "Blocks", notes, axis, canvas)
+    note = f"channel {chain.key.channel}" if chain.key.channel else ""
+    return [*lines, _draw_axis(chain, axis, canvas, note)] if has_axis else lines
 
 
 def _draw_several(chains: Sequence[ChainPulse], now: float, canvas: Canvas) -> list[Line]:
@@ -120,7 +120,7 @@ def _draw_several(chains: Sequence[ChainPulse], now: float, canvas: Canvas) -> l
     axis = min(axes, key=lambda one: (-one.step, one.start))
     lines = []
     for chain in shown:
-        lines += _draw_main_chart(chain, names[chain.key], axis, min(3, room // len(shown)), canvas)
+        lines += _draw_main_chart(chain, names[chain.key], axis, min(_TALL_ROWS, room // len(shown)), canvas)
     labelled = next((chain for chain in shown if _has_visible_outage(chain, axis)), shown[0])
     note = f"{len(chains) - len(shown)} more not shown" if len(shown) < len(chains) else ""
     return [*lines, _draw_axis(labelled, axis, canvas, note)][: canvas.height]
@@ -136,9 +136,9 @@ def _draw_main_chart(chain: ChainPulse, label: str, axis: _TimeAxis, rows: int, 
     traffic, kind = _describe_traffic(chain, axis.now)
     height = _find_height(chain, axis.now)
     both = traffic if height is None else f"{traffic}, block {height:,}"
-    if rows == 1 and len(both) <= _SUMMARY_WIDTH:
+    if rows < _TALL_ROWS and len(both) <= _SUMMARY_WIDTH:
         traffic = both
-    return _label_chart(chart, [label], [(traffic, kind), (_describe_block(chain, axis.now), "dim")], axis, canvas)
+    return _label_chart(chart, label, [(traffic, kind), (_describe_block(chain, axis.now), "dim")], axis, canvas)
 
 
 def _choose_axis(chain: ChainPulse, now: float, indent: int, canvas: Canvas) -> _TimeAxis:
@@ -176,16 +176,17 @@ def _draw_bars(chain: ChainPulse, counted: Counted, axis: _TimeAxis, rows: int) 
 
 
 def _label_chart(
-    chart: Sequence[Sequence[Span]], labels: Sequence[str], notes: Sequence[Span], axis: _TimeAxis, canvas: Canvas
+    chart: Sequence[Sequence[Span]], label: str, notes: Sequence[Span], axis: _TimeAxis, canvas: Canvas
 ) -> list[Line]:
-    """Put up to two lines of labels on the left of a chart's lowest rows, and of notes on their right."""
-    first = max(0, len(chart) - 2)
-    labels_by_row = dict(enumerate(labels, first))
-    notes_by_row = dict(enumerate(notes, first))
+    """Put the label and the first note on a chart's baseline. A tall chart has the second note above the first."""
+    baseline = len(chart) - 1
+    notes_by_row = {baseline: notes[0]}
+    if len(chart) >= _TALL_ROWS:
+        notes_by_row[baseline - 1] = notes[1]
     lines = []
     for row, cells in enumerate(chart):
-        label = (canvas.column(labels_by_row.get(row, ""), axis.indent - 2), "" if row == first else "dim")
-        lines.append(canvas.fit(label, "  ", *_join_cells(cells), "  ", notes_by_row.get(row, "")))
+        name = canvas.column(label if row == baseline else "", axis.indent - 2)
+        lines.append(canvas.fit(name, "  ", *_join_cells(cells), "  ", notes_by_row.get(row, "")))
     return lines
 
 
@@ -218,8 +219,9 @@ def _draw_axis(chain: ChainPulse, axis: _TimeAxis, canvas: Canvas, note: str = "
 def _describe_outage(outage: Outage) -> str:
     if outage.end is None:  # the headline counts the time
         return "down"
-    seconds = _format_seconds(outage.end - outage.start)
-    return f"down {seconds}" if outage.is_start_known else f"down at least {seconds}"
+    seconds = _format_seconds(outage.last_seen - outage.start)
+    is_exact = outage.is_start_known and outage.last_seen == outage.end
+    return f"down {seconds}" if is_exact else f"down at least {seconds}"
 
 
 def _describe_traffic(chain: ChainPulse, now: float) -> Span:
