@@ -9,13 +9,14 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import IntEnum
 from typing import NamedTuple
 
 from rich.cells import cell_len
 
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.state_labels import CAUSE, SUSPECT, Line, Span, draw_sign, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_frame, measure
 
@@ -266,8 +267,23 @@ def _list_broken_links(drawing: Drawing, canvas: Canvas) -> list[Line]:
     sign = glyph("failed", unicode=canvas.unicode)
     worst = find_worst(drawing.links.values())
     if worst in _HIGHLIGHTS:
-        return [canvas.fit(*_draw_label(worst, f"no connection: {names}", ""))]
+        return [canvas.fit(*_draw_label(worst, _describe_isolation(drawing) or f"no connection: {names}", ""))]
     return [canvas.fit((f"{sign} no connection: {names}", "bold red"))] if names else []
+
+
+def find_common_end(links: Collection[tuple[str, str]]) -> str:
+    """Return the one cluster that all of the links have in common, or ""."""
+    common = {end for link in links for end in link}.intersection(*links)
+    return common.pop() if len(common) == 1 else ""
+
+
+def _describe_isolation(drawing: Drawing) -> str:
+    """Name the cluster that all broken links belong to, if they are broken in both directions."""
+    links = {link for link, state in drawing.links.items() if state in ("failed", *_HIGHLIGHTS)}
+    cluster = find_common_end(links)
+    if not cluster or any((end, start) not in links for start, end in links):
+        return ""
+    return f"{cluster} is cut off from {join_names(sorted(end for start, end in links if start == cluster), most=3)}"
 
 
 def _measure_arrows(drawing: Drawing, width: int) -> int:

@@ -131,4 +131,4 @@ def _describe_organization(row: OrganizationRow, situation: Situation) -> Organi
     if situation.clients.get(name) == "no":
         contents.append(AFFECTED)
     state = _mark_box(situation.places.get(MapPlace("organization", row.place.cluster, name), ""), contents)
-    return OrganizationBox(name, nodes, state, "" if row.height is None else f"block {row.height}", situation.network)
+    return OrganizationBox(name, nodes, state, network=situation.network)

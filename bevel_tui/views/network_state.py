@@ -7,7 +7,7 @@ tells the user what to do next. It does not affect exit codes, which are based o
 from __future__ import annotations
 
 from collections.abc import Container, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from bevel_tui.diagnosis.health.evaluate import EARLIER_STATUS_FACT, evaluate_health
@@ -98,6 +98,8 @@ class NetworkState:
     sentence: str
     reason: str = ""
     has_waiting_run: bool = False
+    #: the start of a `sentence` that goes on to name a problem
+    verdict: str = field(default="", compare=False)
 
     @property
     def word(self) -> str:
@@ -389,5 +391,7 @@ def _evaluate_ledger(line: CheckResult | None, reason: str, *, error: str) -> Ne
         return NetworkState("degraded", f"{sentence}, but not from {join_names(blocked, most=3)}", reason)
     if error or line.status != "ok":
         problem = reason or error
-        return NetworkState("degraded", f"{sentence}, but {problem}" if problem else f"Ledger {line.summary}")
+        return NetworkState(
+            "degraded", f"{sentence}, but {problem}" if problem else f"Ledger {line.summary}", verdict=sentence
+        )
     return NetworkState("running", sentence)

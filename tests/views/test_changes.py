@@ -74,6 +74,7 @@ def test_an_observed_outage_has_a_start_and_an_end():
         ("ok", "The ledger works again. It was down for 20 s."),
         ("ok", "The incident is resolved: the network is healthy."),
     ]
+    assert watch.situation.last_incident[:2] == ((START + 10, True), START + 30)
     assert watch.situation.outages == (Outage(START + 10, START + 30, START + 30),)
 
 
@@ -152,7 +153,7 @@ def test_a_manual_change_is_listed_once_at_its_own_time():
     )
     snapshot = change_east(healthy(), changed=(change,))
     (entry,) = WatchedHistory(snapshot, snapshot).history.entries
-    assert entry.text == "NetworkPolicy supplychain-bes/deny was created with kubectl."
+    assert entry.text == "Created with kubectl: NetworkPolicy supplychain-bes/deny."
     assert entry.time == pytest.approx(START - 90, abs=3)
 
 

@@ -23,7 +23,14 @@ from bevel_tui.ui.dashboard.log_pane import FollowedLog, LogPane
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.dashboard.suggested_fix import get_key, suggest_key
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.dashboard.incident_lines import draw_evidence, draw_fix, draw_link, draw_meters, draw_rule
+from bevel_tui.views.dashboard.incident_lines import (
+    draw_evidence,
+    draw_fix,
+    draw_last_incident,
+    draw_link,
+    draw_meters,
+    draw_rule,
+)
 from bevel_tui.views.dashboard.node_rows import find_main_container
 from bevel_tui.views.objects import ScreenSubject, find_pods
 from bevel_tui.views.problems import draw_problem, from_error
@@ -199,9 +206,7 @@ class IncidentTab(Horizontal):
 
     def _draw_fix(self, chain: CausalChain, canvas: Canvas) -> list[Line]:
         fix, keys = suggest_key(self, self._source, chain.roots, chain.fix)
-        if fix.command and get_key(self, "copy"):
-            keys.append((get_key(self, "copy"), "Copy"))
-        return draw_fix(fix, keys, canvas)
+        return draw_fix(fix, keys, get_key(self, "copy"), canvas)
 
     def _draw_side(self, row: IncidentRow, *, is_cut: bool) -> None:
         evidence = self.query_one("#evidence", Lines)
@@ -235,6 +240,7 @@ class IncidentTab(Horizontal):
             lines += [*wrap(canvas, paragraph, hang=0), ()]
         for situation in source.situations.values():
             lines += self._draw_meters(situation, canvas, is_roomy=True)
+            lines += draw_last_incident(situation, canvas)
         return lines
 
     def on_incident_story_cursor_moved(self, event: IncidentStory.CursorMoved) -> None:

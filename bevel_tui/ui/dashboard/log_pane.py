@@ -87,4 +87,5 @@ class LogPane(Lines):
         # A stack trace would push the error that it belongs to out of this small pane.
         messages = [entry for entry in self._entries if has_message(LogEntry.parse(entry).text)]
         lines = [line for entry in messages[-room:] for line in draw_message(entry, canvas)]
+        lines = lines or [canvas.fit(("The container has not sent any log lines yet.", "dim"))]
         self.show([draw_rule(f"Logs: {self._followed.title}", canvas), *lines[-room:]] if self._followed else [])

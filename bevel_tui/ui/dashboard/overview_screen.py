@@ -181,16 +181,16 @@ class DashboardScreen(NetworkScreen):
 
     def _draw_headlines(self) -> None:
         width, height = self.app.size
-        is_cramped = height < 30 and self.source.has_incident and self._tabs.current == "findings"
-        canvas = Canvas(width - 2, 2 if is_cramped else 4)
+        is_brief = self.source.has_incident and self._tabs.current == "findings"
+        canvas = Canvas(width - 2, 2 if is_brief else 4)
         lines = draw_states(
             self.source.situations,
             self.source.now,
             canvas,
             menu_key=self.get_key_label("menu"),
-            has_reasons=not is_cramped,
+            is_brief=is_brief,
         )
-        lines += self._notes[: 1 if is_cramped else None]
+        lines += self._notes
         box = self.query_one("#ledgers", Lines)
         box.styles.height = min(len(lines), height // 3)
         box.show(lines)
@@ -200,7 +200,9 @@ class DashboardScreen(NetworkScreen):
         lines = []
         if self.source.repair_outcome is not None:
             lines.append(draw_outcome(self.source.repair_outcome, canvas))
-        lines += draw_notes(snapshot, self.source.diagnosis, canvas) if self.source.has_nodes else []
+        # An incident has the manual changes in its chain, and the list lags behind a repair.
+        elif self.source.has_nodes and not self.source.has_incident:
+            lines += draw_notes(snapshot, self.source.diagnosis, canvas)
         name = self.get_selected_network_name()
         label = name if len(self.source.states) > 1 else ""
         lines += draw_open_line(self.source.list_open_items(name), list_verb_keys(self), canvas, label)

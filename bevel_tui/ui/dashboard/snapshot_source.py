@@ -30,7 +30,6 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.open_items import OpenItem
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.tasks import gather_all
 from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
@@ -237,7 +236,7 @@ class SnapshotSource:
         owner = find_network_name(self.snapshot, first.cluster, first.namespace) if self.snapshot else None
         unrelated = (one.id for one in self.diagnosis.findings if self.diagnosis.chain(one)[-1].id not in targets)
         return AppliedRepair(
-            subject=join_names(names) if len(names) <= 2 else f"{names[0]} and {len(names) - 1} more",
+            subject=names[0] if len(names) == 1 else f"{len(names)} {ACTION_KINDS[first.kind][0].lower()}s",
             cluster=first.cluster,
             namespace=first.namespace,
             network=first.network or owner or "",

@@ -13,11 +13,14 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, format_action_label, list_common_fixes
-from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
 from bevel_tui.views.finding_groups import describe_cause
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, wrap
+
+#: The remedies for these codes only say what the key does. Others have conditions that the user must read.
+_SELF_EXPLANATORY = frozenset({"WL-ZERO", "CHANGED"})
 
 
 def get_key(widget: Widget, action: str) -> str:
@@ -49,6 +52,8 @@ def suggest_key(
     key = get_key(widget, action) if label else ""
     if not key:
         return fix, []
+    if action == "act" and fix.code in _SELF_EXPLANATORY and not fix.details:
+        fix = replace(fix, remedy="")
     return fix if fix.effect == "reads" else replace(fix, command="", effect=""), [(key, label)]
 
 
@@ -64,6 +69,8 @@ def _suggest_action(source: SnapshotSource, group: Sequence[Finding]) -> tuple[s
         return "act", verb.capitalize()
     fixes = list_common_fixes(source, group)
     if len(fixes) > 1:
-        return "act", format_action_label(*fixes)
+        return "act", format_action_label(*fixes) if len(
+            fixes
+        ) == 2 else f"{ACTION_KINDS[fixes[0].kind][1]} (all {len(fixes)})"
     first = next(iter(source.actions(finding)), None)
     return ("act", format_action_label(first)) if first is not None and is_fix(first, finding) else ("", "")

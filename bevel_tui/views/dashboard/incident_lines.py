@@ -12,12 +12,13 @@ from bevel_tui.views.problems import EFFECTS, has_separate_command
 from bevel_tui.views.situation.model import CausalChain, ChainLink, QuorumMeter, Situation
 from bevel_tui.views.state_labels import Line, Span, glyph, style
 from bevel_tui.views.text_width import Canvas, command, measure, wrap, wrap_briefly, wrap_fact
-from bevel_tui.views.time_formats import format_moment
+from bevel_tui.views.time_formats import format_moment, format_period
 from bevel_tui.views.trace import describe_untested, draw_hops
 
 _MEMBER_SIGNS: dict[Answer, Span] = {"yes": ("● ", "green"), "no": ("✗ ", "bold red"), "unknown": ("? ", "yellow")}
 #: a larger quorum is only counted
 _MAX_SIGNS = 15
+_FIX = "Fix  "
 _TITLE_WIDTH = 11
 _TIME_WIDTH = 10
 
@@ -72,23 +73,38 @@ def draw_link(link: ChainLink, depth: int, now: float | None, canvas: Canvas) ->
     return wrap_briefly(canvas, *spans, (link.sentence, emphasis), hang=measure(spans))
 
 
-def draw_fix(fix: Problem, keys: Sequence[tuple[str, str]], canvas: Canvas) -> list[Line]:
-    """Draw a remedy in full, its command, and the (key, label) pairs that apply or copy it."""
-    lines: list[Line] = []
-    label = "Fix  "
+def draw_fix(fix: Problem, action: Sequence[tuple[str, str]], copy_key: str, canvas: Canvas) -> list[Line]:
+    """Draw the (key, label) of a fix's `action`, if it has one, and then its remedy and its command in full."""
+    margin = " " * len(_FIX)
+    lines = [canvas.fit(margin, *_draw_key(key, label)) for key, label in action]
     for paragraph in fix.remedy.splitlines():
-        lines += wrap(canvas, (" " * len(label) if lines else label, "bold"), paragraph.strip(), hang=len(label))
-    margin = " " * len(label)
+        lines += wrap_fact(canvas, margin, paragraph.strip())
+    if lines:
+        lines[0] = ((_FIX, "bold"), *lines[0][1:])
     lines += wrap_fact(canvas, margin, EFFECTS.get(fix.effect, ""), "yellow")
     if has_separate_command(fix):
-        first, *rest = command(canvas, fix.command, indent=len(label))
+        first, *rest = command(canvas, fix.command, indent=len(margin))
         lines += [(("See  " if fix.effect == "reads" else "Run  ", "dim"), *first[1:]), *rest]
-    buttons = [span for key, text in keys for span in (("  ", ""), (f" {key} ", "reverse cyan"), (f" {text}", "bold"))]
-    if lines and fix.command and measure(lines[-1]) + measure(buttons) <= canvas.width:
-        lines[-1] = (*lines[-1], (" " * (canvas.width - measure(lines[-1]) - measure(buttons)), ""), *buttons)
-    elif buttons:
-        lines.append(canvas.fit(margin, *buttons[1:]))
+    if fix.command and copy_key:
+        button = _draw_key(copy_key, "Copy")
+        if measure(lines[-1]) + 2 + measure(button) > canvas.width:
+            lines.append(())
+        lines[-1] = (*lines[-1], (" " * (canvas.width - measure(lines[-1]) - measure(button)), ""), *button)
     return lines
+
+
+def _draw_key(key: str, label: str) -> Line:
+    return (f" {key} ", "reverse cyan"), (f" {label}", "bold")
+
+
+def draw_last_incident(situation: Situation, canvas: Canvas) -> list[Line]:
+    """Summarize the latest incident, once it is over."""
+    incident = situation.last_incident
+    if incident is None or situation.onset:
+        return []
+    length = format_period(incident.end - incident.onset.time, is_exact=incident.onset.is_exact)
+    text = f"It ended at {format_moment(incident.end, situation.taken)}, after {length}. {incident.cause}"
+    return [(), draw_rule("Last incident", canvas), *wrap(canvas, text, hang=0), ()]
 
 
 def draw_rule(title: str, canvas: Canvas, note: str = "") -> Line:

@@ -14,28 +14,32 @@ from bevel_tui.views.state_labels import Line, plural
 from bevel_tui.views.text_width import Canvas, measure, wrap_briefly
 from bevel_tui.views.time_formats import format_period
 
+#: from this width, a wrapped headline has room to continue below its sentence
+_WIDE = 100
+
 
 def draw_states(
-    situations: Mapping[str, Situation], now: float, canvas: Canvas, *, menu_key: str, has_reasons: bool = True
+    situations: Mapping[str, Situation], now: float, canvas: Canvas, *, menu_key: str, is_brief: bool = False
 ) -> list[Line]:
     """Draw the headline of each network, in at most `canvas.height` lines each.
 
-    `menu_key` is the key that opens the network's actions, or empty if there are none. The reasons can be left out
-    while the incident page gives them.
+    `menu_key` is the key that opens the network's actions, or empty if there are none. `is_brief` leaves out the
+    reasons, for when the incident page gives them.
     """
     lines: list[Line] = []
     for name, situation in situations.items():
         state = situation.state
         badge = state.draw_badge(_describe_duration(situation, now))
         label = f"{name}: " if len(situations) > 1 else ""
-        reason = f": {state.reason}" if state.reason and has_reasons else ""
-        line = (badge, (f"  {label}{state.sentence}", "bold"), (reason, ""))
+        reason = f": {state.reason}" if state.reason and not is_brief else ""
+        sentence = state.verdict if state.verdict and is_brief else state.sentence
+        line = (badge, (f"  {label}{sentence}", "bold"), (reason, ""))
         note = f"{menu_key} {RESUME.label}" if menu_key and state.action == RESUME else _count_nodes(situation)
         room = canvas.width - measure(line)
         if len(note) + 2 <= room:
             lines.append(canvas.fit(*line, (note.rjust(room), "cyan" if state.action == RESUME else "dim")))
         else:
-            lines += wrap_briefly(canvas, *line, hang=1)
+            lines += wrap_briefly(canvas, *line, hang=len(badge[0]) + 2 if canvas.width >= _WIDE else 1)
     return lines
 
 

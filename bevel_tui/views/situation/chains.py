@@ -21,7 +21,7 @@ from bevel_tui.views.drawing import find_worst
 from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.situation.causes import MarkedCause, is_expected
-from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, Situation
+from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, QuorumMeter, Situation
 from bevel_tui.views.situation.node_marks import FAULTY, is_about_node
 from bevel_tui.views.situation.periods import convert_time, find_failure_time
 from bevel_tui.views.state_labels import CAUSE, SUSPECT
@@ -61,6 +61,9 @@ def list_chains(
         elif is_expected(roots[0], situation.state):
             mark = "waiting"
         chain = _start_chain(snapshot, diagnosis, roots, mark)
+        nodes = [node for node in situation.nodes if node.is_cause and node.cause in roots]
+        if roots[0].code == "WL-ZERO" and len(nodes) == len(roots) > 1:
+            chain = replace(chain, links=(replace(chain.links[0], sentence=f"{_name_nodes(nodes)} were scaled to 0."),))
         if not chain.is_warning:
             effects = _follow_cause(snapshot, diagnosis, health, situation, roots)
             chain = replace(chain, links=(*chain.links, *effects))
@@ -86,9 +89,12 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
         sentence = f"{sentence.removesuffix('.')}: {fix.change}."
     if len(roots) > 1 and root.code != "WL-ZERO":
         sentence += f" This affects {describe_locations(roots)}."
+    observations = fix.evidence
+    if change and root.code == "WL-ZERO":
+        observations = (describe_manual_change(change),)
     subject = _get_subject(root)
     places = [f"Location: {place}" for place in fix.places if root.kind not in ("Cluster", "Ledger")]
-    evidence = (*fix.details, *fix.evidence, *_list_events(snapshot, subject), *places)
+    evidence = (*observations, *_list_events(snapshot, subject), *fix.details, *places)
     link = ChainLink(root.id, "cause", mark, sentence, subject, evidence, root, root.trace, time)
     return CausalChain(tuple(roots), (link,), fix, is_warning=mark not in (CAUSE, SUSPECT))
 
@@ -109,8 +115,13 @@ def _follow_cause(
         )
     is_repetition = root.facts.names_node or (root.kind == "Ledger" and root.code != OUTAGE)
     # A node whose only fault is the cause itself adds nothing to the story.
+    is_scaled_node = root.code == "WL-ZERO" and any(node.is_cause for node in nodes)
     has_symptom = any(node.condition.words != FAULTY for node in nodes)
-    if has_symptom and not (is_repetition and any(node.is_cause and node.has_ready_pod for node in nodes)):
+    if (
+        has_symptom
+        and not is_scaled_node
+        and not (is_repetition and any(node.is_cause and node.has_ready_pod for node in nodes))
+    ):
         yield _describe_nodes(snapshot, nodes, [one for one in symptoms if one not in effects])
     needed = {str(state.node) for state in health.nodes if state not in health.tolerated}
     reaches_ledger = any(finding.kind == "Ledger" for finding in (root, *consequences))
@@ -132,12 +143,20 @@ def _describe_unexplained(snapshot: Snapshot, health: Health, situation: Situati
     return CausalChain((), (*links, *_describe_outcome(health, situation)), Problem(sentence, remedy))
 
 
+def _name_nodes(nodes: Sequence[MarkedNode]) -> str:
+    """List the nodes, or count them if that is too long, as in ``3 validators in west and north``."""
+    names = join_names([node.name for node in nodes])
+    if len(nodes) == 1 or (len(nodes) == 2 and len(names) <= _LONGEST_NAMES):
+        return names
+    roles = {node.role for node in nodes}
+    role = roles.pop() if roles in ({"validator"}, {"orderer"}, {"peer"}) else "node"
+    return f"{len(nodes)} {role}s in {join_names(dict.fromkeys(node.step.cluster for node in nodes), most=3)}"
+
+
 def _describe_nodes(snapshot: Snapshot, nodes: Sequence[MarkedNode], symptoms: Sequence[Finding]) -> ChainLink:
     state = find_worst(node.condition.state for node in nodes)
     nodes = [node for node in nodes if node.condition.state == state]
-    names = join_names([node.name for node in nodes])
-    if len(nodes) > 1 and len(names) > _LONGEST_NAMES:
-        names = f"{len(nodes)} nodes in {join_names(dict.fromkeys(node.step.cluster for node in nodes), most=3)}"
+    names = _name_nodes(nodes)
     words = ", ".join(dict.fromkeys(node.condition.words for node in nodes))
     verb = "is" if len(nodes) == 1 else "are"
     if state == "unknown":
@@ -165,11 +184,8 @@ def _describe_outcome(health: Health, situation: Situation) -> Iterator[ChainLin
     start = outage.start if outage and outage.is_start_known and situation.state.name == "down" else None
     for meter in situation.quorums:
         if meter.answer == "no" and meter.is_short:
-            scope = f" for {join_names(meter.scopes, most=2)}" if meter.scopes else ""
             members = tuple(f"{name} {_MEMBER_ANSWERS[answer]}." for name, answer in meter.members)
-            yield ChainLink(
-                "quorum", "effect", "failed", f"{meter.title} has lost its quorum{scope}.", None, members, time=start
-            )
+            yield ChainLink("quorum", "effect", "failed", _describe_shortage(meter), None, members, time=start)
             break
     evidence = []
     for name, verdict in health.organizations.items():
@@ -177,6 +193,11 @@ def _describe_outcome(health: Health, situation: Situation) -> Iterator[ChainLin
         evidence.append(f"Clients of {name} {_CLIENT_ANSWERS[verdict.answer]} send transactions{reason}.")
     state, sentence = _name_victims(health, situation)
     yield ChainLink("outcome", "outcome", state, sentence, None, tuple(evidence) or (situation.state.text,), time=start)
+
+
+def _describe_shortage(meter: QuorumMeter) -> str:
+    subject = join_names(meter.scopes, most=2) or "The ledger"
+    return f"{subject} {'have' if len(meter.scopes) > 1 else 'has'} too few {meter.role}s."
 
 
 def _name_victims(health: Health, situation: Situation) -> tuple[str, str]:
@@ -224,5 +245,5 @@ def describe_manual_change(change: ChangedObject) -> str:
     """Describe a manual change in a sentence that does not go out of date."""
     means = f" with {change.by}" if change.by else ""
     if change.fields in ((CREATED,), (DELETED,)):
-        return f"{name_object(change)} was {'created' if change.fields == (CREATED,) else 'deleted'}{means}."
-    return f"{name_object(change)} was changed{means} ({describe_fields(change)})."
+        return f"{'Created' if change.fields == (CREATED,) else 'Deleted'}{means}: {name_object(change)}."
+    return f"Changed{means}: {name_object(change)} ({describe_fields(change)})."

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.network_state import evaluate_networks
@@ -13,7 +14,7 @@ from bevel_tui.views.one_network import select_network
 from bevel_tui.views.situation.causes import mark_causes
 from bevel_tui.views.situation.chains import list_chains
 from bevel_tui.views.situation.meters import list_meters
-from bevel_tui.views.situation.model import CausalChain, ChainLink, Situation
+from bevel_tui.views.situation.model import CausalChain, ChainLink, PastIncident, Situation
 from bevel_tui.views.situation.node_marks import mark_nodes
 from bevel_tui.views.situation.periods import add_periods
 from bevel_tui.views.situation.place_marks import mark_links, mark_places
@@ -54,7 +55,19 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
     )
     situation = add_periods(situation, previous, snapshot, network)
     chains = list_chains(snapshot, diagnosis, health, situation, causes)
-    return replace(situation, chains=tuple(_date_links(chain, situation, previous) for chain in chains))
+    situation = replace(situation, chains=tuple(_date_links(chain, situation, previous) for chain in chains))
+    return replace(situation, last_incident=_summarize_incident(situation, previous))
+
+
+def _summarize_incident(current: Situation, previous: Situation | None) -> PastIncident | None:
+    earlier = previous.last_incident if previous else None
+    onset = current.onset or (previous.onset if previous else None)
+    if onset is None:
+        return earlier
+    # The first cause is kept, because a recovery has passing findings of its own.
+    causes = [earlier.cause] if earlier and earlier.onset == onset and earlier.cause else []
+    causes += (chain.links[0].sentence for chain in current.causes if chain.roots and chain.roots[0].code != OUTAGE)
+    return PastIncident(onset, current.taken, next(iter(causes), ""))
 
 
 def _date_links(chain: CausalChain, current: Situation, previous: Situation | None) -> CausalChain:

@@ -16,11 +16,13 @@ def list_meters(health: Health) -> tuple[QuorumMeter, ...]:
         for voter in service.unknown_voters:
             members.append((voter, "unknown"))
         title = "Ordering" if service.channel else "Consensus"
+        role = "orderer" if service.channel else "voter"
         if service.kind == "endorsement":
+            role = "endorser"
             title = "Endorsing"
         needed = service.quorum.needed + len(service.unknown_voters)
         if members:
-            names = scopes.setdefault(QuorumMeter(title, (), tuple(members), needed, count.answer), [])
+            names = scopes.setdefault(QuorumMeter(title, role, (), tuple(members), needed, count.answer), [])
             names += filter(None, [service.contract or service.channel])
     return tuple(meter._replace(scopes=tuple(dict.fromkeys(names))) for meter, names in scopes.items())
 

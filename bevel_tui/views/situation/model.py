@@ -41,6 +41,14 @@ class Onset(NamedTuple):
     is_exact: bool
 
 
+class PastIncident(NamedTuple):
+    """An incident's start, its end or latest snapshot, and the first cause that was found for it."""
+
+    onset: Onset
+    end: float
+    cause: str
+
+
 class NodeCondition(NamedTuple):
     """A node's condition, as a `state_labels` state, a short label for the table, and an optional explanation."""
 
@@ -104,6 +112,8 @@ class QuorumMeter(NamedTuple):
     """A quorum, such as that for ``Ordering``. `scopes` are the channels or contracts that have this very count."""
 
     title: str
+    #: what a member is called, such as ``endorser``
+    role: str
     scopes: tuple[str, ...]
     #: each voter or endorsing organization, and whether it counts
     members: tuple[tuple[str, Answer], ...]
@@ -163,6 +173,7 @@ class Situation:
     taken: float
     #: the start of the open incident, which stays open until the network is healthy, stopped or removed
     onset: Onset | None = None
+    last_incident: PastIncident | None = None
     #: the outages since the dashboard was opened, oldest first
     outages: tuple[Outage, ...] = ()
     #: whether each organization's clients can send transactions

@@ -133,8 +133,11 @@ def _evaluate_ready_node(state: NodeState, health: Health) -> NodeCondition:
 
 
 def _is_with_quorum(state: NodeState, health: Health) -> bool:
-    """Return whether a node is on the side of a partition that keeps the ledger working."""
-    is_reached = all(state.node in count.possible for count in health.quorums if count.service.kind == "consensus")
+    """Return whether a node is on the side of a partition where it can still vote, or serve its clients."""
+    counts = [count for count in health.quorums if count.service.kind == "consensus"]
+    if any(count.answer == "yes" and state.node in count.working for count in counts):
+        return True
+    is_reached = all(state.node in count.possible for count in counts)
     return health.answer == "yes" and is_reached and state.node.organization not in health.blocked
 
 

@@ -16,6 +16,8 @@ from bevel_tui.views.situation.model import MarkedNode, Onset, Outage, Situation
 
 #: a start counts as observed if the network was seen to work at most this many seconds earlier
 _LONGEST_GAP = 60.0
+#: a smaller difference between clocks, in seconds, is noise that would make the times jump
+_SKEW_ERROR = 2.0
 
 
 def convert_time(snapshot: Snapshot, cluster_name: str, time: float | None) -> float | None:
@@ -23,7 +25,8 @@ def convert_time(snapshot: Snapshot, cluster_name: str, time: float | None) -> f
     cluster = snapshot.cluster(cluster_name)
     if time is None or cluster is None:
         return None
-    return min(snapshot.taken, time - (cluster.access.skew or 0.0))
+    skew = cluster.access.skew or 0.0
+    return min(snapshot.taken, time - skew if abs(skew) > _SKEW_ERROR else time)
 
 
 def find_failure_time(snapshot: Snapshot, nodes: Sequence[MarkedNode]) -> float | None:

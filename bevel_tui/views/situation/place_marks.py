@@ -8,7 +8,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links
 from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.checks import find_links
-from bevel_tui.views.drawing import AFFECTED, CONNECTED, find_worst
+from bevel_tui.views.drawing import AFFECTED, CONNECTED, find_common_end, find_worst
 from bevel_tui.views.situation.causes import MarkedCause
 from bevel_tui.views.situation.model import MapPlace, MarkedNode
 from bevel_tui.views.state_labels import CAUSE
@@ -24,18 +24,12 @@ def mark_places(snapshot: Snapshot, causes: Sequence[MarkedCause], nodes: Sequen
     for location, mark in causes:
         if location.part not in ("nodes", "link") and location.finding not in carried:
             marks.append((MapPlace(location.part, location.cluster, location.organization), mark))
-        for cluster in _find_cut_off_cluster(location.links):
+        if cluster := find_common_end(location.links):
             marks.append((MapPlace("cluster", cluster), "failed"))
     places: dict[MapPlace, str] = {}
     for place, mark in marks:
         places[place] = find_worst((mark, places.get(place, mark)))
     return places
-
-
-def _find_cut_off_cluster(links: frozenset[Direction]) -> set[str]:
-    """Return the one cluster that all broken links have in common, or an empty set."""
-    common = {end for link in links for end in link}.intersection(*links)
-    return common if len(common) == 1 else set()
 
 
 def mark_links(
