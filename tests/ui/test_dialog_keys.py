@@ -68,3 +68,21 @@ def test_only_the_common_keys_decline_and_no_menu_entry_takes_one():
                 else:
                     assert ast.unparse(first).startswith(("str(", "*MENU", "*_IMPORTS")), f"{path}:{call.lineno}"
     assert not {key.lower() for key in keys} & {"n", "q", "y"}
+
+
+async def test_y_does_not_confirm_a_dialog_that_has_just_opened_by_itself(monkeypatch):
+    now = 100.0
+    monkeypatch.setattr("bevel_tui.ui.widgets.dialog.monotonic", lambda: now)
+    app = BevelApp(BaseScreen())
+    results = []
+
+    async def preview():
+        await app.push_screen(Dialog("Delete?", "", [YES]), results.append)
+
+    async with running(app, (80, 24)) as pilot:
+        await app.run_worker(preview).wait()
+        for expected in ([], [YES]):
+            await pilot.press("y")
+            await settle(pilot)
+            assert results == expected
+            now += 1

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
+from time import monotonic
 from typing import ClassVar, NamedTuple, TypeVar
 
 from textual import events
@@ -20,12 +21,15 @@ from textual.content import Content
 from textual.screen import ModalScreen
 from textual.style import Style
 from textual.widgets import Button, Input, Static
+from textual.worker import active_worker
 
 from bevel_tui.records.errors import BevelError
 from bevel_tui.views.problems import format_error
 
 Result = TypeVar("Result")
 _KEY_NAMES = {"escape": "esc", "pagedown": "page down"}
+#: How long `y` is ignored after a worker has opened a dialog. The user may have meant Copy on the screen below.
+_REACTION_SECONDS = 0.7
 _Until = Callable[[], Awaitable[object]]
 
 
@@ -120,6 +124,8 @@ class Dialog(_TextDialog[DialogButton]):
         self._answers = (NOT_NOW, *answers) if answers and answers[0].danger else answers
         self._until = until
         self._is_obsolete = False
+        worker = active_worker.get(None)
+        self._accepts_yes_from = monotonic() + _REACTION_SECONDS if worker is not None and worker.is_running else 0.0
 
     def _compose_answers(self) -> ComposeResult:
         for number, answer in enumerate(self._answers):
@@ -146,6 +152,8 @@ class Dialog(_TextDialog[DialogButton]):
 
     def on_key(self, event: events.Key) -> None:
         """Choose the button with this shortcut, and stop the key from reaching the screen below."""
+        if event.character in ("y", "Y") and monotonic() < self._accepts_yes_from:
+            return
         for answer in self._answers:
             if event.character and event.character.lower() in (answer.key.lower(), answer.alias):
                 event.stop()
