@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections import Counter, deque
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
@@ -152,6 +153,16 @@ def describe_block(block: LedgerBlock) -> str:
 def describe_result(transaction: LedgerTransaction) -> str:
     """Return a transaction's status, or an empty string if it was applied normally."""
     return "" if transaction.valid else clean(transaction.status or _VERDICTS[transaction.valid])
+
+
+def summarize_transaction(transaction: LedgerTransaction) -> str:
+    """Return a transaction's result and its call with the known arguments, such as ``✓ transfer(0x71…2893, 95)``."""
+    call = transaction.kind
+    arguments = transaction.details.get("arguments")
+    if isinstance(arguments, tuple) and any(arguments):
+        values = re.sub(r"\b(0x[0-9a-fA-F]{2})[0-9a-fA-F]{34,}([0-9a-fA-F]{4})\b", r"\1…\2", ", ".join(arguments))
+        call = f"{call.partition('(')[0]}({values})"
+    return f"✓ {call}" if transaction.valid else f"! {describe_result(transaction)}: {call}"
 
 
 def list_details(entry: LedgerBlock | LedgerTransaction) -> list[Line]:

@@ -130,7 +130,7 @@ async def repair_outage(user: Recorder, network: Network, kubeconfig: str) -> No
 
 async def look_around(user: Recorder) -> None:
     user.caption = "Read blocks and transactions as they arrive"
-    await user.show_live(3, "transfer(address", after="b")
+    await user.show_live(3, "✓ transfer(0x", after="b")
     await user.presses("escape")
     user.caption = "Follow any node's log"
     await user.presses("3")

@@ -34,7 +34,7 @@ async def test_following_every_suggestion_ends_healthy():
             ("ctrl+c", "their data will be lost"),
             ("n", "Press Ctrl+N to open the dashboard"),
             ("ctrl+n", "Press b to read", "✓ Client is writing"),
-            ("b", "transfer(address"),
+            ("b", "✓ transfer(0x"),
             ("ctrl+n", "The ledger survives", "DEGRADED", "✓ Client is writing"),
             ("ctrl+n", "It has caught up", "✓ HEALTHY", ", 0 failed"),
             ("ctrl+n", "Demo 4/5", "DOWN", "3/6 nodes", "✗ Client cannot write", "Undo manual changes"),

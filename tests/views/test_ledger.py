@@ -1,7 +1,7 @@
 """What the explorer makes of blocks and heights."""
 
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
-from bevel_tui.views.ledger_explorer import Activity, LedgerView
+from bevel_tui.views.ledger_explorer import Activity, LedgerView, summarize_transaction
 
 NOW = 1_000_000.0
 
@@ -45,3 +45,18 @@ def test_empty_selection_tells_the_newest_block():
     view = LedgerView("carrier")
     view.apply(height(7))
     assert view.describe_state(NOW) == "no blocks to show yet; the latest is 7"
+
+
+def test_a_row_shows_the_result_and_the_known_arguments():
+    payment = {"kind": "pay(address,uint256)", "details": {"arguments": (f"0xAb{'0' * 34}12cd", "7")}}
+    order = {"kind": "assets Create", "details": {"arguments": ("a1", "tea")}}
+    transactions = [
+        LedgerTransaction(id="1", valid=True, **payment),
+        LedgerTransaction(id="2", valid=False, status="MVCC_READ_CONFLICT", **order),
+        LedgerTransaction(id="3", valid=None, kind="call 0x12345678"),
+    ]
+    assert [summarize_transaction(transaction) for transaction in transactions] == [
+        "✓ pay(0xAb…12cd, 7)",
+        "! MVCC_READ_CONFLICT: assets Create(a1, tea)",
+        "! unknown: call 0x12345678",
+    ]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import re
+import time
 from collections.abc import Awaitable, Callable
 from contextlib import ExitStack, aclosing
 from typing import ClassVar
@@ -32,7 +33,13 @@ from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, notify_e
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
 from bevel_tui.views import ledger_explorer
-from bevel_tui.views.ledger_explorer import LedgerView, describe_height, describe_result, describe_row, list_details
+from bevel_tui.views.ledger_explorer import (
+    LedgerView,
+    describe_height,
+    describe_row,
+    list_details,
+    summarize_transaction,
+)
 from bevel_tui.views.state_labels import Line, clean, strip_styles
 from bevel_tui.views.text_width import Canvas, wrap
 
@@ -44,6 +51,9 @@ _PLOT_MINUTES = 30
 #: Seconds between redraws, and seconds to wait before retrying after the ledger could not be read
 _REDRAW_EVERY = 0.5
 _RETRY_AFTER = 10.0
+#: After a slow redraw, the pause is this multiple of its duration, up to a limit in seconds
+_PAUSE_FACTOR = 20
+_MAX_PAUSE = 5.0
 
 
 class LedgerScreen(BaseScreen):
@@ -112,14 +122,14 @@ class LedgerScreen(BaseScreen):
             yield Sparkline(id="transactions-plot", summary_function=max)
         yield self._sent
         yield Table("Node", "Organization", "Cluster", "State", "Block", id="ledger-nodes", title="Nodes")
-        yield RowTable("Time", "Block", "From", "Content", "Result", id="ledger-blocks", title="Blocks")
+        yield RowTable("Time", "Block", "From", "Content", id="ledger-blocks", title="Blocks")
 
     def on_mount(self) -> None:
         self.header.network, self.header.simulated = self._network.name, self._simulated
         blocks = self.query_one("#ledger-blocks", Table)
         blocks.refill = lambda: blocks.fill(self._list_entries())  # filtering also searches collapsed blocks
         self.set_focus(blocks)
-        self.set_interval(_REDRAW_EVERY, self._draw)
+        self.set_timer(_REDRAW_EVERY, self._keep_drawing)
         self.run_worker(self._read(), name="ledger", group="ledger")
         if self._find_simulated is not None:
             self.run_worker(self._mark_simulated(self._find_simulated), name="simulated", group="simulated")
@@ -168,6 +178,13 @@ class LedgerScreen(BaseScreen):
             await asyncio.sleep(_RETRY_AFTER)
             self._view = LedgerView(self._organization)
 
+    def _keep_drawing(self) -> None:
+        """Draw, and pause longer after a slow redraw, so that a long list does not hold up reading the ledger."""
+        started_at = time.perf_counter()
+        self._draw()
+        pause = min(_PAUSE_FACTOR * (time.perf_counter() - started_at), _MAX_PAUSE)
+        self.set_timer(max(_REDRAW_EVERY, pause), self._keep_drawing)
+
     def _draw(self) -> None:
         now = get_host(self.app).clock()
         state = self._problem or ("Reading the ledger..." if not self._view.heights else self._view.describe_state(now))
@@ -212,12 +229,12 @@ class LedgerScreen(BaseScreen):
             key = f"{block.channel}:{blocks[-1].number}"  # keeps the key of a collapsed row stable as it grows
             self._entries[key] = block
             kind = "" if block.transactions else "dim"
-            rows.append((key, tuple(plain_cell(text, kind) for text in (*describe_row(blocks), ""))))
+            rows.append((key, tuple(plain_cell(text, kind) for text in describe_row(blocks))))
             for transaction in block.transactions:
                 self._entries[f"{key}/{transaction.id}"] = transaction
-                words = ("", _shorten(transaction.id), _shorten(transaction.sender), transaction.kind)
-                result = plain_cell(describe_result(transaction), "yellow")
-                rows.append((f"{key}/{transaction.id}", (*map(plain_cell, words), result)))
+                words = ("", _shorten(transaction.id), _shorten(transaction.sender))
+                content = plain_cell(summarize_transaction(transaction), "" if transaction.valid else "yellow")
+                rows.append((f"{key}/{transaction.id}", (*map(plain_cell, words), content)))
         return rows
 
     def on_data_table_row_selected(self, event: DataTable.RowSelected) -> None:

@@ -33,6 +33,7 @@ class Besu(Shell):
     def __init__(self) -> None:
         self.size, self.batch_limit, self.port, self.has_gateway = 1, 1024, 0, True
         self.refused_method, self.block = "", BLOCK
+        self.batches: list[list[str]] = []
 
     def answer(self, call: dict[str, Any]) -> dict[str, Any]:
         method, parameters, result = call["method"], call["params"], None
@@ -52,6 +53,7 @@ class Besu(Shell):
         calls = await request.json()
         if isinstance(calls, dict):
             return web.json_response(self.answer(calls))
+        self.batches.append([call["method"] for call in calls])
         if len(calls) > self.batch_limit:
             error = {"code": -32005, "message": "Number of requests exceeds max batch size"}
             return web.json_response({"jsonrpc": "2.0", "id": None, "error": error})
@@ -162,3 +164,9 @@ async def test_a_node_with_another_chain_has_a_problem(besu: Besu, block_hash: s
         access: Any = SimpleNamespace(nodes=list_nodes, clusters={})
         entries = [entry async for entry in ledger_reader.follow(NETWORK, access, LedgerQuery(follow=False))]
     assert sum(bool(entry.problem) for entry in entries if isinstance(entry, NodeHeight)) == forks
+
+
+async def test_small_blocks_share_one_request_for_their_receipts(besu: Besu) -> None:
+    blocks, _ = await besu.list_ledger()
+    assert [block.transactions[0].valid for block in blocks] == [True, True]
+    assert [len(batch) for batch in besu.batches if "eth_getTransactionReceipt" in batch] == [2]

@@ -23,7 +23,7 @@ from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
 from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.ledger.ledger_pod_reader import follow_in_pods
 from bevel_tui.platforms.ethereum.ledger.ledger_proposers import Proposers
-from bevel_tui.platforms.ethereum.ledger.ledger_requests import request_batch, with_block_timeout
+from bevel_tui.platforms.ethereum.ledger.ledger_requests import BATCH, request_batch, with_block_timeout
 from bevel_tui.platforms.ethereum.names import name_node
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
@@ -244,10 +244,12 @@ class ChainReader:
         """Yield blocks `first` to `last` from one node. Raise ProbeError if a request fails or a block is missing."""
         for start in range(first, last + 1, _BLOCKS_PER_REQUEST):
             numbers = [hex(number) for number in range(start, min(start + _BLOCKS_PER_REQUEST, last + 1))]
-            for block in await _request_blocks(node, "eth_getBlockByNumber", numbers):
+            blocks = await _request_blocks(node, "eth_getBlockByNumber", numbers)
+            receipts = await _prefetch_receipts(node, blocks)
+            for block in blocks:
                 if block is None:
                     raise ProbeError("answer", "the node does not have it")
-                yield await self.complete_block(node, JsonView(block))
+                yield await self.complete_block(node, JsonView(block), receipts)
 
     async def read_entry(self, node: NodeAccess, name: str) -> LedgerBlock | LedgerTransaction | None:
         """Return the block with this number or hash, or the transaction with this hash, if the node has it.
@@ -268,13 +270,13 @@ class ChainReader:
             await self._look_up(list_contract_addresses([transaction], [receipt or {}]))
             return parse_transaction(transaction, receipt, quorum=self.is_quorum, known=self._known)
 
-    async def complete_block(self, node: NodeAccess, block: JsonView) -> LedgerBlock:
+    async def complete_block(
+        self, node: NodeAccess, block: JsonView, receipts: Mapping[str, Any] | None = None
+    ) -> LedgerBlock:
         """Parse a block, adding its transactions' results and its proposer. Raise ProbeError if a request fails."""
         with _parsing(node):
-            hashes = [str(entry["hash"]) for entry in block["transactions"] if isinstance(entry, Mapping)]
-            requests = [("eth_getTransactionReceipt", [name]) for name in hashes]
-            results = await request_batch(with_block_timeout(node), requests)
-            receipts = {name: receipt for name, receipt in zip(hashes, results, strict=True) if receipt}
+            if receipts is None:
+                receipts = await _request_receipts(node, _list_hashes(block))
             await self._look_up(list_contract_addresses(block["transactions"], receipts.values()))
             return self.proposers.build_block(block, receipts, self._known)
 
@@ -303,6 +305,25 @@ def _parsing(node: NodeAccess) -> Iterator[None]:
     except _PARSE_ERRORS as error:
         message = f"{node.endpoint.release} responded in an unknown format ({type(error).__name__}: {error})"
         raise ProbeError("answer", message) from None
+
+
+def _list_hashes(block: Mapping[str, Any]) -> list[str]:
+    return [str(entry["hash"]) for entry in block["transactions"] if isinstance(entry, Mapping)]
+
+
+async def _request_receipts(node: NodeAccess, hashes: Sequence[str]) -> dict[str, Any]:
+    requests = [("eth_getTransactionReceipt", [name]) for name in hashes]
+    results = await request_batch(with_block_timeout(node), requests)
+    return {name: receipt for name, receipt in zip(hashes, results, strict=True) if receipt}
+
+
+async def _prefetch_receipts(node: NodeAccess, blocks: Sequence[Any]) -> dict[str, Any] | None:
+    """Fetch the receipts of several small blocks in one round trip. Return None if each block needs its own."""
+    try:
+        hashes = [name for block in blocks for name in _list_hashes(block)]
+    except _PARSE_ERRORS:  # reported when that block is parsed
+        return None
+    return await _request_receipts(node, hashes) if len(hashes) <= BATCH else None
 
 
 async def _request_blocks(node: NodeAccess, method: str, keys: Sequence[str]) -> list[Any]:
