@@ -98,9 +98,20 @@ def test_blocks_and_pods_date_an_outage_from_before_the_dashboard(name, minutes)
 def test_unknown_neither_opens_nor_resolves_an_outage():
     watch = WatchedHistory(healthy(), unasked())
     assert (watch.situation.state.name, watch.situation.onset, watch.situation.outages) == ("unknown", None, ())
+    assert not watch.situation.has_incident
     watch = WatchedHistory(healthy(), lose_quorum(), unasked())
     assert watch.situation.outages == (Outage(START + 10, START + 10),)
     assert [entry.state for entry in watch.history.entries if not entry.about.cluster] == ["failed", "unknown"]
+
+
+def test_unobserved_hours_do_not_count_as_down():
+    watch = WatchedHistory(healthy(), lose_quorum())
+    watch.now += 7200
+    assert watch.play(lose_quorum()) == []
+    watch.play(lose_quorum())
+    assert read_badge(watch.situations, watch.now) == "✗ DOWN for at least 10 s"
+    watch.now += 7200
+    assert ("ok", "The ledger works again. It was down for at least 10 s.") in watch.play(healthy())
 
 
 def test_a_finding_that_disappears_resolves_nothing():

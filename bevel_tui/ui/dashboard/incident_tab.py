@@ -162,6 +162,11 @@ class IncidentTab(Horizontal):
                 lines += [*evidence[: room - 1], Canvas(story.room).fit(*evidence[room - 1], (" …", "dim"))]
         story.show(lines)
 
+    def select_first_cause(self) -> None:
+        """Forget where the user moved the cursor, so that a new incident is not folded behind an old selection."""
+        self._chosen = None
+        self.query_one(IncidentStory).scroll_home(animate=False)
+
     def _list_lines(self, row: IncidentRow) -> list[int]:
         return [number for number, other in self._rows_by_line.items() if other.key == row.key]
 
@@ -206,6 +211,8 @@ class IncidentTab(Horizontal):
 
     def _draw_fix(self, chain: CausalChain, canvas: Canvas) -> list[Line]:
         fix, keys = suggest_key(self, self._source, chain.roots, chain.fix)
+        if self.app.size.height < 30 and fix.effect == "reads" and len(fix.remedy.splitlines()) > 1:
+            fix = replace(fix, command="")  # the remedy's own steps need the room
         return draw_fix(fix, keys, get_key(self, "copy"), canvas)
 
     def _draw_side(self, row: IncidentRow, *, is_cut: bool) -> None:

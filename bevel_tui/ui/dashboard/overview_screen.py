@@ -146,15 +146,19 @@ class DashboardScreen(NetworkScreen):
     def _select_tab(self) -> None:
         """Open the Incident tab for a new incident or outage, as soon as the user is not busy elsewhere."""
         situations = self.source.situations.values()
-        incidents = {(one.network, one.onset, len(one.outages)) for one in situations if one.onset}
+        incidents = {(one.network, "incident") for one in situations if one.onset}
+        incidents |= {(one.network, "outage") for one in situations if one.open_outage}
         if incidents - self._incidents:
             self._tabs.forget_choice()
+            self.query_one(IncidentTab).select_first_cause()
         self._incidents = incidents
         has_nodes = any(one.nodes and one.state.has_nodes for one in situations)
         wanted = "nodes" if has_nodes and not self.source.has_incident else "findings"
         is_elsewhere = isinstance(self.focused, NetworkMap | Input)
         is_busy = is_elsewhere or self.source.clock() < self._busy_until
-        if is_busy and self._tabs.current != "findings":
+        # If an incident ends by itself, keys that were meant for its repair must not reach a healthy node.
+        may_be_repairing = self.source.repair_outcome is None and any(one.last_incident for one in situations)
+        if is_busy and (self._tabs.current != "findings" or may_be_repairing):
             wanted = self._tabs.current
         self._tabs.auto_select_tab(wanted, takes_focus=not is_elsewhere)
 

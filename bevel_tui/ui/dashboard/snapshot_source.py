@@ -213,7 +213,7 @@ class SnapshotSource:
     @property
     def has_incident(self) -> bool:
         """Whether any network has an open incident, or anything other than mere warnings to explain."""
-        return any(one.onset or one.causes for one in self.situations.values())
+        return any(one.has_incident for one in self.situations.values())
 
     def list_chains(self) -> list[tuple[Situation | None, CausalChain]]:
         """Return each chain with its network's situation: outages first, then other causes, then warnings."""

@@ -125,7 +125,7 @@ def _compare_states(current: Situation, previous: Situation | None) -> Iterator[
     was = previous.state.name if previous else "asking"
     if previous and previous.open_outage and not current.open_outage and state.has_nodes:
         outage = current.outages[-1]
-        is_exact = outage.is_start_known and was == "down"
+        is_exact = outage.is_start_known and outage.last_seen == outage.end
         length = format_period(outage.last_seen - outage.start, is_exact=is_exact)
         yield "ok", f"The ledger works again. It was down for {length}."
     if state.name in (was, "asking"):

@@ -34,7 +34,7 @@ _LONGEST_NAMES = 45
 #: the node labels that can complete "the node is"
 _ADJECTIVES = frozenset({"unreachable", "isolated", "behind", "ahead", "stalled", "suspected", "lost"})
 _NO_CAUSE = "No cause has been found yet."
-_KEEP_WATCHING = "The checks repeat automatically. If this persists, test every connection with `bevel-tui check`."
+_KEEP_WATCHING = "If this persists, test every connection with `bevel-tui check`."
 _CLIENT_ANSWERS = {"yes": "can", "no": "cannot", "unknown": "may be unable to"}
 _MEMBER_ANSWERS = {"yes": "counts", "no": "is missing", "unknown": "could not be checked"}
 
@@ -132,7 +132,7 @@ def _follow_cause(
 
 
 def _describe_unexplained(snapshot: Snapshot, health: Health, situation: Situation) -> CausalChain:
-    sentence = _NO_CAUSE
+    sentence = _NO_CAUSE if situation.onset else f"{situation.state.text}."
     links = [ChainLink(f"unexplained/{situation.network}", "cause", "unknown", sentence, None, (situation.state.text,))]
     nodes = [node for node in situation.nodes if not node.condition.is_working]
     if nodes:
@@ -156,6 +156,7 @@ def _name_nodes(nodes: Sequence[MarkedNode]) -> str:
 def _describe_nodes(snapshot: Snapshot, nodes: Sequence[MarkedNode], symptoms: Sequence[Finding]) -> ChainLink:
     state = find_worst(node.condition.state for node in nodes)
     nodes = [node for node in nodes if node.condition.state == state]
+    nodes = [node for node in nodes if not node.has_ready_pod] or nodes
     names = _name_nodes(nodes)
     words = ", ".join(dict.fromkeys(node.condition.words for node in nodes))
     verb = "is" if len(nodes) == 1 else "are"

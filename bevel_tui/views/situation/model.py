@@ -24,7 +24,8 @@ from bevel_tui.views.state_labels import CAUSE, SUSPECT
 class Outage(NamedTuple):
     """A period in which the ledger accepted no transactions.
 
-    `end` is None until the ledger is seen to work again, or is stopped on purpose. `last_seen` is when the state stopped
+    `end` is None until the ledger is seen to work, is stopped on purpose, or is down again after a long unknown time.
+    `last_seen` is when the state stopped
     saying Down; the rest of the outage is only unknown. Without `is_start_known`, it may have begun earlier.
     """
 
@@ -196,6 +197,11 @@ class Situation:
     def causes(self) -> list[CausalChain]:
         """The chains that explain the state, with the one that harms the ledger most first."""
         return [chain for chain in self.chains if not chain.is_warning]
+
+    @property
+    def has_incident(self) -> bool:
+        """Whether an incident is open or a cause was found. A state that is merely unknown is no incident."""
+        return self.onset is not None or any(chain.roots for chain in self.causes)
 
     @property
     def open_outage(self) -> Outage | None:

@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.views.situation.model import MarkedNode, Onset, Outage, Situation
 
-#: a start counts as observed if the network was seen to work at most this many seconds earlier
+#: the time between two observations counts as observed if they are at most this many seconds apart
 _LONGEST_GAP = 60.0
 #: a smaller difference between clocks, in seconds, is noise that would make the times jump
 _SKEW_ERROR = 2.0
@@ -51,12 +51,16 @@ def add_periods(current: Situation, previous: Situation | None, snapshot: Snapsh
     now = current.taken
     is_working = state.name == "running" or evaluate_health(snapshot, network).answer == "yes"
     outages = list(previous.outages)
-    if previous.open_outage and (is_working or not state.has_nodes):
-        last_seen = now if previous.state.name == "down" else outages[-1].last_seen
-        outages[-1] = outages[-1]._replace(last_seen=last_seen, end=now)
-    elif previous.open_outage and state.name == "down":
-        outages[-1] = outages[-1]._replace(last_seen=now)
+    outage = previous.open_outage
+    is_unbroken = outage is not None and now - outage.last_seen <= _LONGEST_GAP
+    if outage and (is_working or not state.has_nodes):
+        last_seen = now if is_unbroken and previous.state.name == "down" else outage.last_seen
+        outages[-1] = outage._replace(last_seen=last_seen, end=now)
+    elif outage and is_unbroken and state.name == "down":
+        outages[-1] = outage._replace(last_seen=now)
     elif state.name == "down":
+        if outage:  # the ledger may have worked in between
+            outages[-1] = outage._replace(end=outage.last_seen)
         outages.append(_open_outage(current, previous, snapshot, network))
     onset = previous.onset if state.has_nodes and state.name != "running" else None
     if onset is None and state.name in ("down", "degraded"):
@@ -88,5 +92,5 @@ def _open_outage(current: Situation, previous: Situation, snapshot: Snapshot, ne
     block_times = [one.asked - one.block_age for one in readings if one.block_age is not None and one.asked]
     if health.is_consensus_down and block_times and shape and shape.metrics and shape.metrics.block_period:
         starts.append(max(block_times) + shape.metrics.longest_pause)
-    start = max([min(starts), *(outage.end or 0.0 for outage in previous.outages[-1:])])
+    start = max([min(starts), *(outage.end or outage.last_seen for outage in previous.outages[-1:])])
     return Outage(start, current.taken, is_start_known=start - previous.worked_at <= _LONGEST_GAP)

@@ -34,6 +34,18 @@ async def test_a_new_incident_opens_the_page_once_the_user_is_idle():
         assert tabs.current == "nodes"
 
 
+async def test_an_outage_takes_the_cursor_and_a_recovery_leaves_a_busy_user_on_the_page():
+    played = Played(image_gone())
+    async with dashboard(played, (80, 24)) as (pilot, source):
+        await pilot.press("down")
+        played.queue.put_nowait(image_gone(scaled_to_zero("validator-1", "validator-2")))
+        await drawn(pilot, source, 2)
+        assert pilot.app.screen.query_one(IncidentTab).selected.chain.fix.code == "WL-ZERO"
+        played.queue.put_nowait(healthy())
+        await drawn(pilot, source, 3)
+        assert "Last incident" in picture(pilot.app)
+
+
 async def test_a_command_for_kubernetes_nodes_is_copied_and_not_run():
     snapshot = healthy()
     east, west = snapshot.clusters
@@ -72,8 +84,9 @@ async def test_read_only_shows_the_command_instead_of_the_repair(readonly):
 @pytest.mark.repeated
 async def test_a_wide_page_follows_the_log_of_the_failing_container():
     played = Played(load(REAL / "fabric-damaged-index.json.gz"))
+    played.lines = ("opening the index",)
     async with dashboard(played, (140, 40)) as (pilot, _):
-        await wait_for_text(pilot, "red?")
+        await wait_for_text(pilot, "opening the index")
         assert played.followed[-1] == ("fabric-peernode-peer0-0", "peer0")
 
 
