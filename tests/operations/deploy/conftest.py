@@ -510,6 +510,8 @@ class RecordingHelm:
             if item.ref.kind == "Service":
                 spec = {"type": "LoadBalancer", "ports": [{"port": port} for port in self.world.ports(item.ref)]}
             obj = _object(item.ref, spec=spec)
+            if item.ref.name == "besu-peers":  # a deployment repairs this list if it has no data
+                obj["data"] = {"static-nodes.json": "public"}
             obj["metadata"]["annotations"] = {
                 "meta.helm.sh/release-name": operation.release,
                 "meta.helm.sh/release-namespace": operation.namespace,
