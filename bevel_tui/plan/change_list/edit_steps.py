@@ -13,7 +13,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.change_list.preset_rows import PresetEdit, add_implicit_settings, list_preset_edits
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.unapplied_changes import has_changed, plan_steps
+from bevel_tui.plan.unapplied_changes import Steps, has_changed, plan_steps
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.change_rows import ChangeRow
 
@@ -31,8 +31,9 @@ def trace_edits(proposal: Proposal) -> Iterator[tuple[PresetEdit, set[str] | Non
         return
     edits = _list_edits(facts, proposal.network)
     is_affordable = len(edits) * len(proposal.plan.steps) <= _MAX_PLANNED_STEPS
+    edited = _plan_all_edits(proposal, facts) if edits and is_affordable else None
     for edit in edits:
-        yield edit, _find_steps(proposal, facts, edit.field) if is_affordable else None
+        yield edit, None if edited is None else _find_steps(proposal, facts, edited, edit.field)
     yield from _trace_closing(proposal, facts)
 
 
@@ -45,13 +46,16 @@ def _list_edits(facts: PermanentFacts, wanted: Network) -> list[PresetEdit]:
     return [edit for edit in edits.values() if edit.field.key not in (_EXPOSURE, *_CONNECTION_FIELDS)]
 
 
-def _find_steps(proposal: Proposal, facts: PermanentFacts, field: ChangedField) -> set[str] | None:
+def _plan_all_edits(proposal: Proposal, facts: PermanentFacts) -> Steps | None:
     if any(effect.kind in ("found", "never") for effect in proposal.effects):
         return None
+    return plan_steps(proposal.command.planner, facts, proposal.network)
+
+
+def _find_steps(proposal: Proposal, facts: PermanentFacts, edited: Steps, field: ChangedField) -> set[str] | None:
     planner = proposal.command.planner
-    edited = plan_steps(planner, facts, proposal.network)
     unedited = plan_steps(planner, facts, undo_change(add_implicit_settings(proposal.network), field))
-    if edited is None or unedited is None:  # the other edits are not valid without this one
+    if unedited is None:  # the other edits are not valid without this one
         return None
     step_ids = {PREFIX + step_id for step_id in unedited.keys() - edited.keys()}
     for step in edited.values():
