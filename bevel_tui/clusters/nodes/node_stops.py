@@ -37,6 +37,8 @@ PEER_SETTLE_SECONDS = 5.0
 _DISCOVERY_TIMEOUT = 60.0
 #: seconds between polls
 _POLL_INTERVAL = 1.0
+#: A long wait slows down to this interval, because each poll opens a connection to every voter.
+_MAX_POLL_INTERVAL = 5.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,6 +86,14 @@ class _Quorums:
     def assume_states(self) -> dict[LedgerNode, State]:
         """Return the states, with the hidden nodes counted as working."""
         return {**self.states, **dict.fromkeys(self.list_hidden(), "working")}
+
+
+async def _pause_polling(waited: float, check_stop: Callable[[], None]) -> None:
+    """Sleep for about a tenth of the seconds `waited` so far, in short steps so that the user can still cancel."""
+    seconds = min(waited / 10, _MAX_POLL_INTERVAL)
+    for _ in range(max(int(seconds / _POLL_INTERVAL), 1)):
+        await asyncio.sleep(_POLL_INTERVAL)
+        check_stop()
 
 
 def _list_nodes(services: Iterable[Service]) -> list[LedgerNode]:
@@ -251,7 +261,8 @@ class NodeStops:
         check_stop: Callable[[], None],
     ) -> AsyncIterator[StopReport]:
         loop = asyncio.get_running_loop()
-        deadline = loop.time() + TIMEOUT_SECONDS
+        began = loop.time()
+        deadline = began + TIMEOUT_SECONDS
         reported_text = ""
         while True:
             quorums = await read_quorums()
@@ -265,8 +276,7 @@ class NodeStops:
                 minutes = f"{TIMEOUT_SECONDS / 60:.0f} minutes"
                 yield StopReport("waits", text, f"{join_names(objection.missing, most=2)}, for up to {minutes}")
                 reported_text = text
-            await asyncio.sleep(_POLL_INTERVAL)
-            check_stop()
+            await _pause_polling(loop.time() - began, check_stop)
         assumptions = list(self._list_assumptions(node, quorums))
         if find_quorum_shortfall(quorums.services, node, quorums.states):
             names = ", ".join(map(str, quorums.list_hidden()))
