@@ -7,7 +7,6 @@ objects that servers accept. Requests always go to the named context, never to t
 from __future__ import annotations
 
 import asyncio
-import json
 import random
 from collections.abc import AsyncIterator, Iterator, Mapping, MutableSequence, Sequence
 from contextlib import AbstractAsyncContextManager
@@ -19,7 +18,7 @@ from bevel_tui.clusters.kube.api_errors import AccessError, ApiError, suppress_s
 from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.clusters.kube.credentials import Credentials, load_credentials
 from bevel_tui.clusters.kube.exec_streams import ExecStream
-from bevel_tui.clusters.kube.transport import Transport, read_refusal
+from bevel_tui.clusters.kube.transport import Transport, parse_json, read_refusal
 from bevel_tui.diagnosis.preflight.access import TRUST_SERVER
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_API_VERSIONS
@@ -489,7 +488,7 @@ async def _raise_if_watch_rejected(response: aiohttp.ClientResponse, attempt: in
 
 def _parse_event(line: bytes) -> tuple[Literal["ADDED", "MODIFIED", "DELETED", "BOOKMARK"], MutableObject]:
     """Parse one line of a watch stream. Raise ApiError for an ERROR event, and ValueError if the line is not JSON."""
-    event = json.loads(line)
+    event = parse_json(line)
     obj = event["object"]
     if event["type"] == "ERROR":
         raise ApiError(obj.get("code", 500), obj.get("reason", ""), obj.get("message", ""))

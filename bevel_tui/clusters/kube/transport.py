@@ -15,6 +15,8 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 from urllib.parse import urlencode
 
+from pydantic_core import from_json
+
 from bevel_tui.clusters.kube.api_errors import UNTRUSTED, ApiError
 from bevel_tui.clusters.kube.credentials import Credentials
 from bevel_tui.clusters.kube.exec_plugins import Credential
@@ -277,11 +279,19 @@ def _describe_error(error: BaseException) -> ApiError:
     return ApiError(0, "Unreachable", message)
 
 
+def parse_json(text: str | bytes) -> Any:
+    """Parse an API server's JSON about twice as fast as `json.loads`. Raise ValueError if it is invalid."""
+    try:
+        return from_json(text, cache_strings="keys")  # values may be secrets, which must not stay in a cache
+    except ValueError:
+        return json.loads(text)  # a custom resource may be nested more deeply than `from_json` allows
+
+
 async def read_document(response: aiohttp.ClientResponse) -> MutableObject:
     """Return the JSON object in a successful response, or raise ApiError if the body is anything else."""
     text = await response.text(errors="replace")
     try:
-        document = json.loads(text)
+        document = parse_json(text)
     except ValueError:
         document = None
     if not isinstance(document, dict):
