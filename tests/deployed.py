@@ -32,7 +32,7 @@ from bevel_tui.records.events import AnyEvent
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.guard import guarded
 from tests.sequences.copies import run_in_copy
-from tests.virtual import VirtualLoop
+from tests.virtual import VirtualLoop, keep_helm_processes
 
 SPEED = 30.0
 
@@ -120,16 +120,17 @@ class _PausedNetwork:
                 pytest.fail(failure, pytrace=False)
 
     def _run(self, coroutine):
-        with pytest.MonkeyPatch.context() as monkeypatch:
+        with keep_helm_processes(), pytest.MonkeyPatch.context() as monkeypatch:
             monkeypatch.setattr(time, "time", self._loop.now)
             monkeypatch.setattr(time, "monotonic", self._loop.time)
             monkeypatch.setattr(time, "perf_counter", self._loop.time)
             return self._runner.run(coroutine)
 
     async def _wait_for_helm_exit(self) -> None:
-        """Wait until idle Helm processes have stopped and their folders are gone. A copy cannot inherit processes."""
+        """Wait for running Helm processes, and stop the idle ones. A copy cannot inherit processes."""
         async with asyncio.timeout(60):
-            while self._loop.children:
+            while self._loop.children or any(self._loop.idle_helm.values()):
+                await self._loop.stop_idle_helm()
                 await asyncio.sleep(1)
 
     def _close(self) -> None:

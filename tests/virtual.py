@@ -20,10 +20,12 @@ import time
 from collections.abc import Coroutine, Iterator, Mapping
 from pathlib import Path
 from typing import Any, TypeVar, cast
+from unittest import mock
 
 import zmq.asyncio
 
-from bevel_tui.clusters.helm import sdk_process
+from bevel_tui.clusters.helm.sdk_process import SdkProcess, SdkProcesses
+from bevel_tui.tasks import stop_tasks
 
 #: seconds of the clock for the first step after something happened: smaller than anything that is waited for, so that an
 #: answer on its way comes in time. The longer nothing happens, the longer the steps.
@@ -91,6 +93,8 @@ class VirtualLoop(asyncio.SelectorEventLoop):
         self.threads = 0
         #: process ids of running child processes
         self.children: set[int] = set()
+        #: for each environment, Helm's unused processes and the tasks that stop them; they are not among `children`
+        self.idle_helm: dict[frozenset[tuple[str, str]], dict[SdkProcess, asyncio.Task[None]]] = {}
         #: open sockets of ZeroMQ clients
         self.zmq_clients = 0
         self._began = _time(), _monotonic()
@@ -131,6 +135,39 @@ class VirtualLoop(asyncio.SelectorEventLoop):
         self.children.add(process)
         ended.add_done_callback(lambda _: self.children.discard(process))
         return transport, protocol
+
+    async def stop_idle_helm(self) -> None:
+        """Stop Helm's unused processes and remove their folders."""
+        for processes in self.idle_helm.values():
+            await stop_tasks(*processes.values())
+
+
+class _KeptSdkProcesses(SdkProcesses):
+    """Keeps unused Helm processes until the loop ends, for all commands with the same environment.
+
+    In virtual time, their idle timeout would pass at once, and starting a process costs more than its operation.
+    """
+
+    def __init__(self, environ: Mapping[str, str]) -> None:
+        super().__init__(environ)
+        self._loop = cast("VirtualLoop", asyncio.get_running_loop())
+        self._idle = self._loop.idle_helm.setdefault(frozenset(environ.items()), {})
+
+    async def _stop_when_idle(self, process: SdkProcess) -> None:
+        child = process._process
+        self._loop.children.discard(child.pid)  # each child slows down the clock
+        try:
+            await child.wait()
+        finally:
+            if child.returncode is None:
+                self._loop.children.add(child.pid)
+            if self._idle.pop(process, None) is not None:
+                await process.end()
+
+
+def keep_helm_processes() -> contextlib.AbstractContextManager[object]:
+    """Reuse Helm's processes during the block, in which only a `VirtualLoop` may run."""
+    return mock.patch("bevel_tui.clusters.helm.sdk_driver.SdkProcesses", _KeptSdkProcesses)
 
 
 def _is_busy(process: int) -> bool:
@@ -186,13 +223,11 @@ def virtual_time() -> Iterator[asyncio.Runner]:
     loop = VirtualLoop()
     before: Mapping[str, Any] = {name: getattr(time, name) for name in ("time", "monotonic", "perf_counter")}
     context, zmq.asyncio.Context = zmq.asyncio.Context, _CountedContext
-    idle, sdk_process.IDLE = sdk_process.IDLE, 0.0  # an unused Helm process would slow the clock, as each child does
-    with asyncio.Runner(loop_factory=lambda: loop) as runner:
+    with keep_helm_processes(), asyncio.Runner(loop_factory=lambda: loop) as runner:
         try:
             time.time, time.monotonic, time.perf_counter = loop.now, loop.time, loop.time
             yield runner
         finally:
-            sdk_process.IDLE = idle
             zmq.asyncio.Context = context
             for name, function in before.items():
                 setattr(time, name, function)
