@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import Annotated, Any, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
@@ -250,6 +251,7 @@ def merge_trees(weaker: Mapping[str, Any], stronger: Mapping[str, Any]) -> dict[
     return merged
 
 
+@lru_cache(maxsize=256)  # a plan merges the same few values for every release
 def merge_resources(weaker: Resources, stronger: Resources) -> Resources:
     """Merge requests and limits, with `stronger` taking precedence.
 

@@ -5,6 +5,17 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
+_CONTAINERS = (dict, list)
+
+
+def copy_tree(tree: object) -> Any:
+    """Copy all dicts and lists of a tree, and share its leaves. This is several times as fast as `copy.deepcopy`."""
+    if isinstance(tree, dict):
+        return {key: copy_tree(item) if isinstance(item, _CONTAINERS) else item for key, item in tree.items()}
+    if isinstance(tree, list):
+        return [copy_tree(item) if isinstance(item, _CONTAINERS) else item for item in tree]
+    return tree
+
 
 def map_leaves(tree: object, change: Callable[[object], object]) -> Any:
     """Return a copy of the tree as plain dicts and lists, with `change` applied to every leaf."""

@@ -8,7 +8,6 @@ for placeholder charts.
 
 from __future__ import annotations
 
-import copy
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -21,6 +20,7 @@ from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import ContainerSpec, JsonView, MutableObject, Object, Workload
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
 from bevel_tui.records.text.shell import read_script
+from bevel_tui.records.trees import copy_tree
 
 CONTAINER_CHANGES = "container-changes"
 NO_DOWNLOADS = "no-downloads"
@@ -186,7 +186,7 @@ def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
         return manifest
     settings = JsonView(values).part("global")
     changes = settings.part("containerChanges")
-    changed: MutableObject = copy.deepcopy(dict(manifest))
+    changed: MutableObject = copy_tree(dict(manifest))
     pod = changed["spec"]["template"]["spec"]
     _remove_containers(pod, changes)
     copy_containers = []
@@ -209,7 +209,7 @@ def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
 
 def _find_changes(container: Object, changes: JsonView) -> list[JsonView]:
     keys = dict.fromkeys((_TAG.sub("", container["image"]), container["name"]))  # the two keys can be the same
-    return [JsonView(copy.deepcopy(changes[key])) for key in keys if key in changes]
+    return [JsonView(copy_tree(changes[key])) for key in keys if key in changes]
 
 
 def _remove_containers(pod: MutableObject, changes: JsonView) -> None:

@@ -12,7 +12,6 @@ for the whole plan. A workload gets the first rule whose ``job`` and ``prefix`` 
 
 from __future__ import annotations
 
-import copy
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -22,6 +21,7 @@ from typing import Any
 from bevel_tui.records.chart_files import PatchMismatchError, Tree, templates
 from bevel_tui.records.objects import TOKEN_FOLDER, ContainerSpec, JsonView, KubeObject, MutableObject, Object, PodSpec
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.trees import copy_tree
 
 POD_POLICY = "pod-policy"
 NO_TRACING = "no-tracing"
@@ -149,7 +149,7 @@ def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
         return manifest
     policy = read_policy(values)
     is_job = manifest["kind"] == "Job"
-    changed: MutableObject = copy.deepcopy(dict(manifest))
+    changed: MutableObject = copy_tree(dict(manifest))
     pod = changed["spec"]["template"]["spec"]
     for container in list_containers(pod):
         variables = policy.get("variables", {}).get(container["name"])
@@ -159,7 +159,7 @@ def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
         _remove_token(pod, policy.get("token", {}))
     rule = find_rule(manifest, policy)
     if rule:
-        _apply_rule(changed, copy.deepcopy(rule), policy.get("keptImage", ""))
+        _apply_rule(changed, copy_tree(rule), policy.get("keptImage", ""))
     return changed
 
 
@@ -240,7 +240,7 @@ def _restrict_pod(pod: MutableObject, security: Object) -> None:
 
 def _set_resources(container: MutableObject, purpose: str, sizes: Object) -> None:
     if "default" in sizes and not _has_all_resources(ContainerSpec(container)):
-        container["resources"] = copy.deepcopy(sizes["default"])
+        container["resources"] = copy_tree(sizes["default"])
     if purpose in sizes:
         container["resources"] = _override_resources(ContainerSpec(container).part("resources"), sizes[purpose])
 

@@ -6,7 +6,6 @@ the cluster's own class, such as expansion and retention.
 
 from __future__ import annotations
 
-import copy
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Literal
@@ -14,6 +13,7 @@ from typing import Literal
 from bevel_tui.records.network import Cluster, Network
 from bevel_tui.records.objects import JsonView, KubeObject, Object, Workload
 from bevel_tui.records.pods import Role
+from bevel_tui.records.trees import copy_tree
 
 #: name of the `use_cluster_class` patch
 CLUSTER_CLASS = "cluster-storage-class"
@@ -53,7 +53,7 @@ def with_cluster_class(manifest: Object, values: Mapping[str, object]) -> Object
     """Apply the `use_cluster_class` patch to an object from a placeholder chart."""
     if not list_claims(manifest):
         return manifest
-    changed = copy.deepcopy(manifest)
+    changed: Object = copy_tree(dict(manifest))
     name = JsonView(values).text("global", "storageClass")
     for claim in list_claims(changed):
         claim["spec"].pop("storageClassName", None)

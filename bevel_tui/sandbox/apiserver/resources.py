@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from aiohttp import web
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject
+from bevel_tui.records.trees import copy_tree
 from bevel_tui.sandbox.apiserver import patch, rbac, scale, selectors, structure, table
 from bevel_tui.sandbox.apiserver.bodies import Body
 from bevel_tui.sandbox.apiserver.errors import (
@@ -27,7 +28,7 @@ from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
 from bevel_tui.sandbox.apiserver.pod_exec import forward_pod_port, pod_exec
 from bevel_tui.sandbox.apiserver.pod_logs import pod_log
 from bevel_tui.sandbox.apiserver.state import ClusterState
-from bevel_tui.sandbox.apiserver.store import copy_tree, dumps
+from bevel_tui.sandbox.apiserver.store import dumps
 from bevel_tui.sandbox.apiserver.targets import RequestTarget
 from bevel_tui.sandbox.apiserver.verbs import Write
 from bevel_tui.sandbox.apiserver.watch import Stream, parse_version, too_large

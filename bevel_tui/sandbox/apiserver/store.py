@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Callable, Iterator
-from typing import Any, Literal, NamedTuple
+from typing import Literal, NamedTuple
 
 from pydantic_core import to_json
 
@@ -211,15 +211,6 @@ class Store:
 
 def _owner_uids(obj: MutableObject | None) -> set[str]:
     return {ref.get("uid", "") for ref in obj["metadata"].get("ownerReferences") or ()} if obj else set()
-
-
-def copy_tree(value: object) -> Any:
-    """Deep-copy a JSON value. This is four times as fast as `copy.deepcopy`, which has to handle arbitrary objects."""
-    if isinstance(value, dict):
-        return {key: copy_tree(item) if isinstance(item, dict | list) else item for key, item in value.items()}
-    if isinstance(value, list):
-        return [copy_tree(item) if isinstance(item, dict | list) else item for item in value]
-    return value
 
 
 def dumps(value: object) -> bytes:

@@ -12,6 +12,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from bevel_tui.records.objects import KubeObject, MutableObject
+from bevel_tui.records.trees import copy_tree
 from bevel_tui.sandbox.apiserver import apply, structure, volume_claims
 from bevel_tui.sandbox.apiserver.admission import (
     admission_webhooks,
@@ -35,7 +36,7 @@ from bevel_tui.sandbox.apiserver.errors import (
     not_found,
 )
 from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
-from bevel_tui.sandbox.apiserver.store import Store, copy_tree
+from bevel_tui.sandbox.apiserver.store import Store
 from bevel_tui.sandbox.clock import timestamp
 
 _NAME_SUFFIX_ALPHABET = "bcdfghjklmnpqrstvwxz2456789"

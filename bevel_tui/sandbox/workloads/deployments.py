@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import copy
-
 from bevel_tui.records.objects import MutableObject, Object, Workload
+from bevel_tui.records.trees import copy_tree
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata
 from bevel_tui.sandbox.workloads.controller import object_key
@@ -73,9 +72,9 @@ class Deployments(WorkloadController):
     async def _create_set(
         self, owner: MutableObject, digest: str, wanted_replicas: int, revision: int
     ) -> MutableObject | None:
-        template = copy.deepcopy(owner["spec"]["template"])
+        template = copy_tree(owner["spec"]["template"])
         template.setdefault("metadata", {}).setdefault("labels", {})["pod-template-hash"] = digest
-        selector = copy.deepcopy(owner["spec"]["selector"])
+        selector = copy_tree(owner["spec"]["selector"])
         selector.setdefault("matchLabels", {})["pod-template-hash"] = digest
         name = f"{owner['metadata']['name']}-{digest}"
         annotations = {REVISION: str(revision)}

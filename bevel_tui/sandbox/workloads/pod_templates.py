@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import copy
 import hashlib
 import json
 import secrets
@@ -10,6 +9,7 @@ from collections.abc import Mapping
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, Object, Workload
+from bevel_tui.records.trees import copy_tree
 from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata, get_controller_reference
 from bevel_tui.sandbox.workloads.controller import Controller, Key, object_key
 from bevel_tui.sandbox.workloads.shared_state import Site, World
@@ -75,7 +75,7 @@ class WorkloadController(Controller):
         namespace, owner_name = object_key(owner)
         name = name or f"{owner_name[:57]}-{secrets.token_hex(3)[:5]}"
         template = Workload(owner).template
-        body = {**copy.deepcopy(template["spec"]), **spec}
+        body = {**copy_tree(template["spec"]), **spec}
         body.setdefault("restartPolicy", "Always")
         account = body.setdefault("serviceAccountName", body.get("serviceAccount") or "default")
         metadata = {
