@@ -36,11 +36,6 @@ class LinkTests:
         """Seconds since the test, or None if there are no results."""
         return self._clock() - self._tested_at if self._results else None
 
-    @property
-    def has_failure(self) -> bool:
-        """Whether any current result has failed."""
-        return any(result.status == "failed" for result in self._results)
-
     def begin(self) -> None:
         """Note that a test starts, so that a link that breaks or recovers during the test also outdates its result."""
         self._broken_at_start = _list_broken_links(self._latest) if self._latest is not None else None
