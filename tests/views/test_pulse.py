@@ -7,6 +7,8 @@ from functools import reduce
 
 import pytest
 
+from bevel_tui.diagnosis.health.channel_answers import is_channel_working, list_spared_channels
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.operations.watch.pulse_sampler import is_missing_blocks
 from bevel_tui.platforms.fabric.health.node_figures import read_page
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
@@ -17,8 +19,10 @@ from bevel_tui.views.dashboard.pulse_history import KEPT_SECONDS, PulseHistory
 from bevel_tui.views.situation.model import Outage
 from bevel_tui.views.state_labels import strip_styles
 from bevel_tui.views.text_width import Canvas
+from tests.ui.dashboard.recorded import partitioned
 
 ORDERS = ChainKey("trade", "orders")
+WORKING = ChainFacts(is_working=True)
 
 
 def read_busy(start: int, end: int, **changes: object) -> list[ChainReading]:
@@ -35,7 +39,7 @@ def record(readings: list[ChainReading]) -> PulseHistory:
 
 
 def draw_chain(readings: list[ChainReading], now: float, **fields: object) -> list[str]:
-    chain = ChainPulse(ORDERS, ChainFacts(), record(readings))._replace(**fields)
+    chain = ChainPulse(ORDERS, WORKING, record(readings))._replace(**fields)
     return [strip_styles(line).rstrip() for line in draw_pulse([chain], now, Canvas(80, 3))]
 
 
@@ -93,12 +97,13 @@ def test_a_channel_without_blocks_is_idle_only_while_it_works_and_is_sampled() -
     readings = read_still(0, 40)
     assert draw_chain(readings, 40)[0] == f"Transactions  {'▁' * 40}  idle"
     assert draw_chain(readings, 40, state="down")[0].endswith("  down")
+    assert draw_chain(readings, 40, facts=ChainFacts(is_working=False))[0].endswith("  0 tx/s")
     assert draw_chain(readings, 60)[0].endswith("·  unknown")
 
 
 def test_a_backlog_after_a_repair_does_not_flatten_the_chart() -> None:
     later = [replace(one, transactions=one.transactions + 900) for one in read_busy(22, 40)]
-    chain = ChainPulse(ORDERS, ChainFacts(), record(read_busy(0, 20) + later))
+    chain = ChainPulse(ORDERS, WORKING, record(read_busy(0, 20) + later))
     above, baseline = map(strip_styles, draw_pulse([chain], 40, Canvas(80, 7))[2:4])
     assert above.split() == ["██", "peak", "453"]
     assert baseline.split()[1] == "▇" * 20 + "██" + "▇" * 18
@@ -108,9 +113,24 @@ def test_nodes_without_a_transaction_counter_show_only_blocks() -> None:
     assert draw_chain(read_busy(0, 40, transactions=None), 40) == [f"Blocks        {'▆' * 40}  block 40, 0 s ago"]
 
 
+def test_an_outage_of_one_channel_leaves_the_other_idle() -> None:
+    health = evaluate_health(partitioned(), partitioned().networks[0])
+    others = [replace(one, service=replace(one.service, channel="audit"), answer="yes") for one in health.quorums]
+    health = replace(health, quorums=(*health.quorums, *others))
+    outages = [Outage(20, 40, spared=list_spared_channels(health))]
+    chains = []
+    for channel in ("audit", "allchannel"):
+        facts = ChainFacts(is_working=is_channel_working(health, channel))
+        chains.append(ChainPulse(ChainKey("trade", channel), facts, record(read_still(0, 40)), outages, "down"))
+    idle, down, _ = map(strip_styles, draw_pulse(chains, 40, Canvas(80, 3)))
+    assert idle.endswith("▁  idle, block 0")
+    assert down.endswith("╌  down, block 0")
+    assert list(map(strip_styles, draw_pulse(chains, 40, Canvas(80, 1)))) == [down]
+
+
 def test_busy_chains_are_preferred_if_not_all_fit() -> None:
-    chains = [ChainPulse(ChainKey("trade", name), ChainFacts(), record(read_still(0, 40))) for name in "abc"]
-    chains.append(ChainPulse(ChainKey("coins"), ChainFacts(), record(read_busy(0, 40))))
+    chains = [ChainPulse(ChainKey("trade", name), WORKING, record(read_still(0, 40))) for name in "abc"]
+    chains.append(ChainPulse(ChainKey("coins"), WORKING, record(read_busy(0, 40))))
     busy, idle, axis = (strip_styles(line).split("  ") for line in draw_pulse(chains, 40, Canvas(80, 3)))
     assert (busy[0], busy[-1]) == ("coins", "3.0 tx/s, block 40")
     assert (idle[0], idle[-1]) == ("trade/a", "idle, block 0")
@@ -120,7 +140,7 @@ def test_busy_chains_are_preferred_if_not_all_fit() -> None:
 @pytest.mark.parametrize("count", [1, 2, 12])
 def test_the_pulse_fits_every_canvas(count: int) -> None:
     history = record(read_busy(0, 60))
-    chains = [ChainPulse(ChainKey("n", "c" * 9 * i), ChainFacts(), history, [Outage(59, 60)]) for i in range(count)]
+    chains = [ChainPulse(ChainKey("n", "c" * 9 * i), WORKING, history, [Outage(59, 60)]) for i in range(count)]
     for canvas in (Canvas(width, height) for width in (20, 78, 300) for height in range(1, 11)):
         lines = draw_pulse(chains, 60, canvas)
         assert 1 <= len(lines) <= canvas.height

@@ -35,8 +35,8 @@ class NodeVitals(NamedTuple):
     row: NodeRow
     usage: Usage | None
     certificate: Certificate | None
-    #: how many blocks it was behind the highest node when all were last queried
-    lag: int = 0
+    #: how long ago its height was read, which explains why it trails the pulse
+    height_age: str = ""
 
 
 def sort_nodes(rows: Sequence[NodeRow]) -> list[NodeRow]:
@@ -58,17 +58,9 @@ def collect_vitals(row: NodeRow, snapshot: Snapshot, history: UsageHistory) -> N
     place = (row.workload.cluster, row.workload.namespace or "")
     hosts = {endpoint.host for endpoint in row.endpoints if endpoint.host}
     certificate = find_node_certificate(snapshot, *place, row.name, hosts)
-    return NodeVitals(row, history.find(*place, row.pod), certificate, _measure_lag(row, snapshot))
-
-
-def _measure_lag(row: NodeRow, snapshot: Snapshot) -> int:
-    """Return the lag on the node's worst channel. Its height would look stale beside the pulse, which is read more often."""
-    lag = 0
-    for own in list_node_metrics(snapshot, row.organization.place):
-        if own.node == row.name and own.height is not None:
-            same_chain = (one for one in snapshot.ledgers if (one.network, one.channel) == (own.network, own.channel))
-            lag = max(lag, max(one.height or 0 for one in same_chain) - own.height)
-    return lag
+    times = [one.asked for one in list_node_metrics(snapshot, row.organization.place) if one.node == row.name]
+    height_age = format_age(snapshot.taken, max(times, default=0.0) or None)
+    return NodeVitals(row, history.find(*place, row.pod), certificate, height_age)
 
 
 def name_node(row: NodeRow) -> str:
@@ -105,14 +97,14 @@ def _choose_titles(columns: Mapping[str, Sequence[Line]], room: int) -> set[str]
 
 
 def _make_cells(node: NodeVitals, *, has_networks: bool) -> dict[str, Line]:
-    row, usage, certificate, lag = node
+    row, usage, certificate, _ = node
     place = row.organization.place
     state = row.condition.state
     spans = {
         "Network": (place.network if has_networks else "", "dim"),
         "Cluster": (place.cluster, "dim"),
         "State": (row.condition.words, style(state)),
-        "Block": _MISSING if row.height is None else (f"-{lag:,}" if lag else "latest", ""),
+        "Block": _MISSING if row.height is None else (f"{row.height:,}", "dim"),
         "Peers": _MISSING if row.peers is None else (str(row.peers), ""),
         "Restarts": (str(row.restarts), "yellow" if row.restarts else "dim") if row.pod else _MISSING,
         "CPU": (format_cpu(usage.millicores[-1]).rjust(3), "") if usage else _MISSING,
@@ -139,13 +131,13 @@ def _draw_time_left(seconds: float) -> Span:
 
 def describe_node(node: NodeVitals, canvas: Canvas) -> list[Line]:
     """Draw the details that do not fit in the table."""
-    row, usage, certificate, lag = node
-    behind = f", {lag:,} behind the highest node" if lag else ""
+    row, usage, certificate, height_age = node
+    when = f"{height_age} ago" if height_age else "last"
     state, words, reason = row.condition
     lines = wrap(canvas, (words.capitalize(), style(state)), f": {reason}", hang=0) if reason else []
     facts = {
+        "Block": "" if row.height is None else f"{row.height:,} when the nodes were queried {when}",
         "Address": row.addresses[0] if row.addresses else "",
-        "Block": "" if row.height is None else f"{row.height:,} when last queried{behind}",
         "Certificate": _describe_certificate(certificate),
         "Usage": "unknown: the metrics API has no sample, or cannot be read" if row.pod and usage is None else "",
         "Pod": f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else "",

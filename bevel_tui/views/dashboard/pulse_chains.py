@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.health.channel_answers import is_channel_working
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.chain_reading import ChainKey
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -14,6 +16,8 @@ class ChainFacts(NamedTuple):
 
     height: int | None = None
     obstacle: str = ""
+    #: whether the chain is known to accept transactions
+    is_working: bool = False
 
 
 def list_chains(snapshot: Snapshot) -> dict[ChainKey, ChainFacts]:
@@ -26,7 +30,8 @@ def list_chains(snapshot: Snapshot) -> dict[ChainKey, ChainFacts]:
                 heights[figures.channel] = max(figures.height, heights.get(figures.channel, 0))
         obstacle = _describe_obstacle(snapshot, network.name)
         for channel in _list_channels(network) or heights:
-            chains[ChainKey(network.name, channel)] = ChainFacts(heights.get(channel), obstacle)
+            is_working = is_channel_working(evaluate_health(snapshot, network), channel)
+            chains[ChainKey(network.name, channel)] = ChainFacts(heights.get(channel), obstacle, is_working)
     return chains
 
 

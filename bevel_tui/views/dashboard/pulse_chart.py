@@ -50,6 +50,16 @@ class ChainPulse(NamedTuple):
     outages: Sequence[Outage] = ()
     state: StateName = "running"
 
+    @property
+    def own_outages(self) -> list[Outage]:
+        """The network's outages, except for those that were limited to other channels."""
+        return [outage for outage in self.outages if self.key.channel not in outage.spared]
+
+    @property
+    def is_down(self) -> bool:
+        """Whether the network is down now, and this chain with it."""
+        return self.state == "down" and not any(self.key.channel in outage.spared for outage in self.outages[-1:])
+
     def find_end(self, outage: Outage) -> float | None:
         """Return until when the ledger is known to have been down, or None if it is down now."""
         return None if outage.end is None and self.state == "down" else outage.last_seen
@@ -127,7 +137,7 @@ def _draw_several(chains: Sequence[ChainPulse], now: float, canvas: Canvas) -> l
 
 
 def _rank_chain(chain: ChainPulse) -> tuple[bool, bool]:
-    return chain.state != "down", not any(interval.blocks for interval in chain.history.intervals)
+    return not chain.is_down, not any(interval.blocks for interval in chain.history.intervals)
 
 
 def _draw_main_chart(chain: ChainPulse, label: str, axis: _TimeAxis, rows: int, canvas: Canvas) -> list[Line]:
@@ -152,13 +162,13 @@ def _choose_axis(chain: ChainPulse, now: float, indent: int, canvas: Canvas) -> 
 
 
 def _has_visible_outage(chain: ChainPulse, axis: _TimeAxis) -> bool:
-    return any(axis.find_columns(outage.start, chain.find_end(outage)) for outage in chain.outages)
+    return any(axis.find_columns(outage.start, chain.find_end(outage)) for outage in chain.own_outages)
 
 
 def _draw_bars(chain: ChainPulse, counted: Counted, axis: _TimeAxis, rows: int) -> list[list[Span]]:
     """Return the cells of a chart, top row first. Measured traffic is drawn even during an outage."""
     rates = chain.history.list_rates(counted, axis.start, axis.step, axis.width)
-    down = {column for one in chain.outages for column in axis.find_columns(one.start, chain.find_end(one))}
+    down = {column for one in chain.own_outages for column in axis.find_columns(one.start, chain.find_end(one))}
     busy = [rate for rate in rates if rate] or [0.0]
     scale = min(max(busy), _MAX_BURST * median(busy))
     tallest = 8 * rows - (2 if rows == 1 else 4)  # in eighths of a row, leaving space below the line above
@@ -199,7 +209,7 @@ def _draw_axis(chain: ChainPulse, axis: _TimeAxis, canvas: Canvas, note: str = "
     width = axis.width
     rates = chain.history.list_rates("transactions", axis.start, axis.step, width)
     labels = []
-    for outage in reversed(chain.outages):
+    for outage in reversed(chain.own_outages):
         columns = axis.find_columns(outage.start, chain.find_end(outage))
         while len(columns) > 1 and outage.end is not None and rates[columns[-1]]:
             columns = columns[:-1]  # traffic resumes a few seconds before the health queries confirm it
@@ -228,13 +238,13 @@ def _describe_traffic(chain: ChainPulse, now: float) -> Span:
     history = chain.history
     reading = history.find_current(now)
     quiet = history.measure_quiet_time()
-    if chain.state == "down" and not history.list_rates("transactions", now - _SAMPLE_WAIT, _SAMPLE_WAIT, 1)[0]:
+    if chain.is_down and not history.list_rates("transactions", now - _SAMPLE_WAIT, _SAMPLE_WAIT, 1)[0]:
         return "down", "bold red"
     if reading is None:
         return "unknown", "dim"
     if reading.is_behind:
         return "catching up", "dim"
-    if chain.key.channel and chain.state in ("running", "degraded") and quiet >= _IDLE_SECONDS:
+    if chain.key.channel and chain.facts.is_working and quiet >= _IDLE_SECONDS:
         return "idle", "bold"
     rate = _format_rate(history, "transactions" if chain.has_transactions else "blocks", now)
     if rate:

@@ -33,6 +33,8 @@ class Outage(NamedTuple):
     last_seen: float
     end: float | None = None
     is_start_known: bool = True
+    #: the channels that worked throughout
+    spared: frozenset[str] = frozenset()
 
 
 class Onset(NamedTuple):

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.health.channel_answers import list_spared_channels
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -57,7 +58,8 @@ def add_periods(current: Situation, previous: Situation | None, snapshot: Snapsh
         last_seen = now if is_unbroken and previous.state.name == "down" else outage.last_seen
         outages[-1] = outage._replace(last_seen=last_seen, end=now)
     elif outage and is_unbroken and state.name == "down":
-        outages[-1] = outage._replace(last_seen=now)
+        spared = outage.spared & list_spared_channels(evaluate_health(snapshot, network))
+        outages[-1] = outage._replace(last_seen=now, spared=spared)
     elif state.name == "down":
         if outage:  # the ledger may have worked in between
             outages[-1] = outage._replace(end=outage.last_seen)
@@ -93,4 +95,5 @@ def _open_outage(current: Situation, previous: Situation, snapshot: Snapshot, ne
     if health.is_consensus_down and block_times and shape and shape.metrics and shape.metrics.block_period:
         starts.append(max(block_times) + shape.metrics.longest_pause)
     start = max([min(starts), *(outage.end or outage.last_seen for outage in previous.outages[-1:])])
-    return Outage(start, current.taken, is_start_known=start - previous.worked_at <= _LONGEST_GAP)
+    is_start_known = start - previous.worked_at <= _LONGEST_GAP
+    return Outage(start, current.taken, is_start_known=is_start_known, spared=list_spared_channels(health))

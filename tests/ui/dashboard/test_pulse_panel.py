@@ -51,4 +51,4 @@ def test_disabled_metrics_are_explained() -> None:
     snapshot = partitioned()
     answer = ProcessQueryResult(snapshot.networks[0].name, "carrier", "peer0", "peer", "answers", has_metrics=False)
     (facts,) = list_chains(replace(snapshot, answers=(answer,), ledgers=())).values()
-    assert facts == (None, "The nodes expose no metrics. Add `monitoring` to the preset.")
+    assert facts.obstacle == ("The nodes expose no metrics. Add `monitoring` to the preset.")

@@ -1,0 +1,19 @@
+"""Tell a ledger's channels apart, because the whole ledger counts as down as soon as one of them is."""
+
+from __future__ import annotations
+
+from bevel_tui.diagnosis.health.model import Health
+
+
+def list_spared_channels(health: Health) -> frozenset[str]:
+    """Return the channels whose services all work, if an outage is limited to other channels."""
+    stopped = {count.service.channel for count in health.quorums if count.answer == "no"}
+    unconfirmed = {count.service.channel for count in health.quorums if count.answer != "yes"}
+    if not stopped or "" in unconfirmed:  # a service without a channel serves all of them
+        return frozenset()
+    return frozenset(count.service.channel for count in health.quorums) - unconfirmed - {""}
+
+
+def is_channel_working(health: Health, channel: str) -> bool:
+    """Return whether a channel is known to accept transactions."""
+    return (health.answer == "yes" and not health.blocked) or channel in list_spared_channels(health)
