@@ -18,7 +18,7 @@ from bevel_tui.views.drawing import name_role
 from bevel_tui.views.overview import list_node_metrics
 from bevel_tui.views.state_labels import Line, Span, glyph, strip_styles, style
 from bevel_tui.views.text_width import Canvas, measure, wrap
-from bevel_tui.views.time_formats import format_time_left
+from bevel_tui.views.time_formats import format_age, format_time_left
 
 #: the title of the CPU chart, which is read together with the column before it
 _TREND = " "
