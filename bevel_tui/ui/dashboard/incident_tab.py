@@ -36,7 +36,7 @@ from bevel_tui.views.objects import ScreenSubject, find_pods
 from bevel_tui.views.problems import draw_problem, from_error
 from bevel_tui.views.situation.model import CausalChain, ChainLink, Situation
 from bevel_tui.views.state_labels import Line, draw_sign, strip_styles
-from bevel_tui.views.text_width import Canvas, wrap, wrap_briefly
+from bevel_tui.views.text_width import Canvas, wrap
 from bevel_tui.views.time_formats import format_moment
 
 _MIN_WIDTH_FOR_SIDE = 120
@@ -112,7 +112,7 @@ class IncidentTab(Horizontal):
     IncidentTab Lines { background: $background; padding: 0 0 0 1; }
     IncidentTab #story { width: 4fr; height: 1fr; padding: 0; }
     IncidentTab #side { width: 3fr; display: none; border-left: solid $border-blurred; }
-    IncidentTab #incident-log, IncidentTab #recent { height: 1fr; overflow-y: hidden; }
+    IncidentTab #incident-log { height: 1fr; overflow-y: hidden; }
     """
 
     def __init__(self, source: SnapshotSource) -> None:
@@ -127,7 +127,6 @@ class IncidentTab(Horizontal):
         with Vertical(id="side"):
             yield Lines(id="evidence", can_focus=False)
             yield LogPane(self._source, id="incident-log")
-            yield Lines(id="recent", can_focus=False)
 
     @property
     def selected(self) -> IncidentRow | None:
@@ -153,6 +152,7 @@ class IncidentTab(Horizontal):
         is_cut = any(strip_styles(lines[number]).endswith(canvas.ellipsis) for number in self._list_lines(row))
         if is_wide:
             self._draw_side(row, is_cut=is_cut)
+            lines += _indent(self._draw_recent_changes(Canvas(canvas.width, story.size.height - len(lines))))
         else:
             evidence = _indent([(), *draw_evidence(row.chain, row.link, canvas, is_cut=is_cut)])
             room = story.size.height - len(lines)
@@ -217,25 +217,26 @@ class IncidentTab(Horizontal):
 
     def _draw_side(self, row: IncidentRow, *, is_cut: bool) -> None:
         evidence = self.query_one("#evidence", Lines)
-        canvas = Canvas(evidence.room, 2)
-        lines = draw_evidence(row.chain, row.link, canvas, is_cut=is_cut)
-        evidence.styles.height = min(len(lines) + 1, max(4, self.size.height * 2 // 3))
+        lines = draw_evidence(row.chain, row.link, Canvas(evidence.room), is_cut=is_cut)
+        has_log = self.query_one(LogPane).display
+        evidence.styles.height = min(len(lines) + 1, max(4, self.size.height // 2)) if has_log else "1fr"
         evidence.show(lines, row.key)
-        recent = [draw_rule("Recent changes", canvas)]
-        entries = self._source.list_history()
-        for entry in entries[: self.size.height]:
-            time = (f"{format_moment(entry.time, entries[0].time):<9}", "dim")
-            recent += wrap_briefly(canvas, time, draw_sign(entry.state), entry.text, hang=11)
-        self.query_one("#recent", Lines).show(recent if entries else [])
+
+    def _draw_recent_changes(self, canvas: Canvas) -> list[Line]:
+        """Draw as many of the latest changes as fit on the canvas."""
+        lines = []
+        for entry in self._source.list_history()[: max(0, canvas.height - 2)]:
+            time = (f"{format_moment(entry.time, self._source.now):<10}", "dim")
+            lines.append(canvas.fit(time, draw_sign(entry.state), (entry.text, "dim")))
+        return [(), draw_rule("Recent changes", canvas), *lines] if lines else []
 
     def follow_log(self) -> None:
-        """Follow the selected link's log while it is visible. Without a log, the recent changes take its place."""
+        """Follow the selected link's log while it is visible."""
         row = self.selected
         snapshot = self._source.snapshot
         log = _find_log(snapshot, row) if snapshot and row and self.query_one("#side").display else None
         pane = self.query_one(LogPane)
         pane.display = log is not None
-        self.query_one("#recent").display = log is None
         pane.follow(log if self.display and self.screen.is_current else None)
 
     def _draw_without_findings(self, canvas: Canvas) -> list[Line]:

@@ -36,7 +36,7 @@ PLACE_KEYS = (
     Binding("1", "tab('findings')", "Incident", id="dashboard.findings", show=False, tooltip="Incident: cause, evidence and fix"),
     Binding("2", "tab('checks')", "Reachability", id="dashboard.tab-checks", show=False, tooltip="Reachability: which hostnames respond"),
     Binding("3", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Nodes: state, block and log"),
-    Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False, tooltip="Changes during this session"),
+    Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False, tooltip="Changes: incidents and manual changes"),
     Binding("5", "tab('places')", "Map", id="dashboard.places", show=False, tooltip="Map: clusters and organizations"),
     Binding(NO_KEY, "tab('checks')", id="dashboard.matrix", show=False),
 )  # fmt: skip

@@ -18,6 +18,7 @@ from bevel_tui.views.trace import describe_untested, draw_hops
 _MEMBER_SIGNS: dict[Answer, Span] = {"yes": ("● ", "green"), "no": ("✗ ", "bold red"), "unknown": ("? ", "yellow")}
 #: a larger quorum is only counted
 _MAX_SIGNS = 15
+_MAX_FACT_LINES = 3
 _FIX = "Fix  "
 _TITLE_WIDTH = 11
 _TIME_WIDTH = 10
@@ -122,12 +123,13 @@ def draw_evidence(chain: CausalChain, link: ChainLink, canvas: Canvas, *, is_cut
     if link.trace is not None:
         lines += wrap(canvas, *draw_hops(link.trace, unicode=canvas.unicode))
         lines += _draw_facts(describe_untested(link.trace), canvas)
-    facts = [link.sentence] if is_cut else []
-    facts += link.evidence
+    lines += wrap_fact(canvas, "· ", link.sentence if is_cut else "")
+    facts = list(link.evidence)
     if link.role == "cause":
         facts += (fact for other in chain.links if other.role == "node" for fact in other.evidence)
     return lines + _draw_facts(dict.fromkeys(facts), canvas)
 
 
 def _draw_facts(facts: Iterable[str], canvas: Canvas) -> list[Line]:
-    return [line for fact in facts for line in wrap_fact(canvas, "· ", fact)]
+    room = Canvas(canvas.width, _MAX_FACT_LINES)
+    return [line for fact in facts for line in wrap_briefly(room, ("· ", "dim"), fact)]
