@@ -69,8 +69,7 @@ def _suggest_action(source: SnapshotSource, group: Sequence[Finding]) -> tuple[s
         return "act", verb.capitalize()
     fixes = list_common_fixes(source, group)
     if len(fixes) > 1:
-        return "act", format_action_label(*fixes) if len(
-            fixes
-        ) == 2 else f"{ACTION_KINDS[fixes[0].kind][1]} (all {len(fixes)})"
+        kind, label = ACTION_KINDS[fixes[0].kind]
+        return "act", f"{label}: {len(fixes)} {kind.lower()}s"
     first = next(iter(source.actions(finding)), None)
     return ("act", format_action_label(first)) if first is not None and is_fix(first, finding) else ("", "")

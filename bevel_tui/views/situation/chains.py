@@ -90,11 +90,13 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
     if len(roots) > 1 and root.code != "WL-ZERO":
         sentence += f" This affects {describe_locations(roots)}."
     observations = fix.evidence
-    if change and root.code == "WL-ZERO":
-        observations = (describe_manual_change(change),)
+    if root.code == "WL-ZERO":
+        changes = filter(None, (_find_change(snapshot, one) for one in roots))
+        observations = (*map(describe_manual_change, changes), *(one.cause for one in roots if one.cause != sentence))
+    consequences = dict.fromkeys(finding.cause for one in roots for finding in list_consequences(diagnosis, one))
     subject = _get_subject(root)
     places = [f"Location: {place}" for place in fix.places if root.kind not in ("Cluster", "Ledger")]
-    evidence = (*observations, *_list_events(snapshot, subject), *fix.details, *places)
+    evidence = (*observations, *_list_events(snapshot, subject), *fix.details, *consequences, *places)
     link = ChainLink(root.id, "cause", mark, sentence, subject, evidence, root, root.trace, time)
     return CausalChain(tuple(roots), (link,), fix, is_warning=mark not in (CAUSE, SUSPECT))
 
