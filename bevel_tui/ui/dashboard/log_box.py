@@ -94,14 +94,19 @@ class LogEntry:
         return clean(f"{self.time} {self.text}" if needs_time else self.text)
 
 
-def draw_message(line: str, canvas: Canvas) -> list[Line]:
-    """Render a log line for a narrow pane as its time, a symbol for its level, and its message."""
+def draw_message(line: str, canvas: Canvas, *, is_compact: bool = False) -> list[Line]:
+    """Render a log line for a narrow pane as its time, a symbol for its level, and its message.
+
+    With `is_compact`, only warnings and errors get more than one row.
+    """
     entry = LogEntry.parse(line)
     level = _find_level(entry.text)
     state = ""
     if level is not None:
         state = "failed" if level[0] == "red" else "warning"
     message = (f"{glyph(state)} " if state else "") + entry.message[:_MESSAGE_LENGTH]
+    if is_compact and not state:
+        return [canvas.fit((entry.clock, "dim"), message)]
     # Truncate long messages. The full text is available on the log screen.
     spans = Canvas(2 * canvas.width - 24).fit((entry.clock, "dim"), (message, style(state)))
     return wrap(canvas, *spans, hang=len(entry.clock) or 2)

@@ -37,9 +37,10 @@ class FollowedLog(NamedTuple):
 class LogPane(Lines):
     """Shows the latest lines of the log that was last passed to `follow`."""
 
-    def __init__(self, source: SnapshotSource, *, id: str) -> None:
+    def __init__(self, source: SnapshotSource, *, id: str, is_compact: bool = False) -> None:
         super().__init__(id=id, can_focus=False)
         self._source = source
+        self._is_compact = is_compact
         self._followed: FollowedLog | None = None
         self._entries: deque[str] = deque(maxlen=_LOG_LINES)
         self._has_new_lines = False
@@ -58,7 +59,7 @@ class LogPane(Lines):
         self._has_new_lines = True
         self._entries.clear()
         self.workers.cancel_group(self, "log")
-        if log is not None:
+        if log is not None and log.pod:
             self._read_log(log)
 
     @work(group="log")
@@ -86,6 +87,10 @@ class LogPane(Lines):
         room = max(1, self.content_region.height - 1)
         # A stack trace would push the error that it belongs to out of this small pane.
         messages = [entry for entry in self._entries if has_message(LogEntry.parse(entry).text)]
-        lines = [line for entry in messages[-room:] for line in draw_message(entry, canvas)]
+        lines = [
+            line for entry in messages[-room:] for line in draw_message(entry, canvas, is_compact=self._is_compact)
+        ]
+        if self._followed is not None and not self._followed.pod:
+            lines = [canvas.fit(("There is no pod to read a log from.", "dim"))]
         lines = lines or [canvas.fit(("The container has not sent any log lines yet.", "dim"))]
         self.show([draw_rule(f"Logs: {self._followed.title}", canvas), *lines[-room:]] if self._followed else [])

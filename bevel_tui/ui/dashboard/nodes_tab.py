@@ -46,7 +46,7 @@ class NodesTab(Horizontal):
         with Vertical():
             yield with_help(RowTable(id="node-table", sortable=True), _HELP)
             yield Lines(id="node", classes="words", can_focus=False)
-        yield LogPane(self._source, id="node-log")
+        yield LogPane(self._source, id="node-log", is_compact=True)
 
     def on_mount(self) -> None:
         self.set_interval(REDRAW_PERIOD, self._show_news)
@@ -107,7 +107,7 @@ class NodesTab(Horizontal):
         is_visible = self.display and self.query_one("#node-log").display and self.screen.is_current
         row = self.selected if is_visible else None
         log = None
-        if row is not None and row.workload is not None and row.pod:
+        if row is not None and row.workload is not None:
             place = (row.workload.cluster, row.workload.namespace or "", row.pod, row.container)
             log = FollowedLog(name_node(row), *place, (row.restarts, row.condition.words))
         self.query_one(LogPane).follow(log)
