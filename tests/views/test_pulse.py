@@ -79,7 +79,7 @@ def test_an_outage_is_a_labelled_gap_and_a_missing_sample_is_not() -> None:
     readings = read_busy(0, 10) + read_busy(30, 40)
     assert draw_chain(readings, 40, outages=[Outage(10, 30, 30)]) == [
         "Transactions  ▆▆▆▆▆▆▆▆▆▆╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▆▆▆▆▆▆▆▆▆▆  3.0 tx/s",
-        "Blocks        ▆▆▆▆▆▆▆▆▆▆╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▆▆▆▆▆▆▆▆▆▆  block 40, 0 s ago",
+        "Blocks        ▆▆▆▆▆▆▆▆▆▆╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▆▆▆▆▆▆▆▆▆▆  block 40, just now",
         "              40 s ago  ╰─── down 20 s ────╯       now  channel orders",
     ]
     assert "╰ down at least 8 s ╯" in draw_chain(readings, 40, outages=[Outage(10, 18, 30)])[2]
@@ -110,7 +110,7 @@ def test_a_backlog_after_a_repair_does_not_flatten_the_chart() -> None:
 
 
 def test_nodes_without_a_transaction_counter_show_only_blocks() -> None:
-    assert draw_chain(read_busy(0, 40, transactions=None), 40) == [f"Blocks        {'▆' * 40}  block 40, 0 s ago"]
+    assert draw_chain(read_busy(0, 40, transactions=None), 40) == [f"Blocks        {'▆' * 40}  block 40, just now"]
 
 
 def test_an_outage_of_one_channel_leaves_the_other_idle() -> None:

@@ -18,14 +18,16 @@ from bevel_tui.views.drawing import name_role
 from bevel_tui.views.overview import list_node_metrics
 from bevel_tui.views.state_labels import Line, Span, glyph, strip_styles, style
 from bevel_tui.views.text_width import Canvas, measure, wrap
-from bevel_tui.views.time_formats import format_age, format_time_left
+from bevel_tui.views.time_formats import format_time_left
 
 #: the title of the CPU chart, which is read together with the column before it
 _TREND = " "
 #: columns that are added in this order while there is room
-_OPTIONAL_COLUMNS = ("Block", _TREND, "Cluster", "Peers", "Age", "Version", "Kubernetes node")
+_OPTIONAL_COLUMNS = ("Block", _TREND, "Cluster", "Age", "Peers", "Version", "Kubernetes node")
 _NUMBER_COLUMNS = frozenset({"Block", "Peers", "Restarts", "CPU", "Memory", "Cert", "Age"})
 _MISSING = ("-", "dim")
+#: blocks by which nodes that are read a moment apart may differ
+_SYNC_TOLERANCE = 2
 _CELL_PADDING = 2
 
 
@@ -35,8 +37,8 @@ class NodeVitals(NamedTuple):
     row: NodeRow
     usage: Usage | None
     certificate: Certificate | None
-    #: how long ago its height was read, which explains why it trails the pulse
-    height_age: str = ""
+    #: shown instead of the height, which would look like a lag beside the more frequently read pulse
+    is_in_sync: bool = False
 
 
 def sort_nodes(rows: Sequence[NodeRow]) -> list[NodeRow]:
@@ -58,9 +60,20 @@ def collect_vitals(row: NodeRow, snapshot: Snapshot, history: UsageHistory) -> N
     place = (row.workload.cluster, row.workload.namespace or "")
     hosts = {endpoint.host for endpoint in row.endpoints if endpoint.host}
     certificate = find_node_certificate(snapshot, *place, row.name, hosts)
-    times = [one.asked for one in list_node_metrics(snapshot, row.organization.place) if one.node == row.name]
-    height_age = format_age(snapshot.taken, max(times, default=0.0) or None)
-    return NodeVitals(row, history.find(*place, row.pod), certificate, height_age)
+    return NodeVitals(row, history.find(*place, row.pod), certificate, _is_in_sync(row, snapshot))
+
+
+def _is_in_sync(row: NodeRow, snapshot: Snapshot) -> bool:
+    """Return whether a healthy node has the newest blocks of all its chains, as confirmed by another node."""
+    own_figures = [one for one in list_node_metrics(snapshot, row.organization.place) if one.node == row.name]
+    for own in own_figures:
+        same_chain = (one for one in snapshot.ledgers if (one.network, one.channel) == (own.network, own.channel))
+        heights = [one.height for one in same_chain if one is not own and one.height is not None]
+        if own.height is None or not heights:
+            return False
+        if max(abs(max(heights) - own.height), (own.best_height or 0) - own.height) > _SYNC_TOLERANCE:
+            return False
+    return bool(own_figures) and row.condition.state == "ok"
 
 
 def name_node(row: NodeRow) -> str:
@@ -97,14 +110,15 @@ def _choose_titles(columns: Mapping[str, Sequence[Line]], room: int) -> set[str]
 
 
 def _make_cells(node: NodeVitals, *, has_networks: bool) -> dict[str, Line]:
-    row, usage, certificate, _ = node
+    row, usage, certificate, is_in_sync = node
+    height = _MISSING if row.height is None else (f"{row.height:,}", "")
     place = row.organization.place
     state = row.condition.state
     spans = {
         "Network": (place.network if has_networks else "", "dim"),
         "Cluster": (place.cluster, "dim"),
         "State": (row.condition.words, style(state)),
-        "Block": _MISSING if row.height is None else (f"{row.height:,}", "dim"),
+        "Block": ("in sync", "") if is_in_sync else height,
         "Peers": _MISSING if row.peers is None else (str(row.peers), ""),
         "Restarts": (str(row.restarts), "yellow" if row.restarts else "dim") if row.pod else _MISSING,
         "CPU": (format_cpu(usage.millicores[-1]).rjust(3), "") if usage else _MISSING,
@@ -131,13 +145,12 @@ def _draw_time_left(seconds: float) -> Span:
 
 def describe_node(node: NodeVitals, canvas: Canvas) -> list[Line]:
     """Draw the details that do not fit in the table."""
-    row, usage, certificate, height_age = node
-    when = f"{height_age} ago" if height_age else "last"
+    row, usage, certificate, _ = node
     state, words, reason = row.condition
     lines = wrap(canvas, (words.capitalize(), style(state)), f": {reason}", hang=0) if reason else []
     facts = {
-        "Block": "" if row.height is None else f"{row.height:,} when the nodes were queried {when}",
         "Address": row.addresses[0] if row.addresses else "",
+        "Block": "" if row.height is None else f"{row.height:,} at the last health query",
         "Certificate": _describe_certificate(certificate),
         "Usage": "unknown: the metrics API has no sample, or cannot be read" if row.pod and usage is None else "",
         "Pod": f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else "",

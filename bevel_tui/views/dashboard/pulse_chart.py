@@ -36,6 +36,8 @@ _IDLE_SECONDS = 10.0
 _SAMPLE_WAIT = 5.0
 #: bars end at this multiple of the usual rate, so that the backlog after a repair does not flatten the rest
 _MAX_BURST = 4
+#: a block's age is only as precise as the interval between samples
+_JUST_NOW_SECONDS = 3.0
 _TALL_ROWS = 3
 _SUMMARY_WIDTH = 24
 _MAX_NAME_WIDTH = 22
@@ -273,8 +275,9 @@ def _describe_block(chain: ChainPulse, now: float) -> str:
     if block_at is None or chain.history.find_current(now) is None:
         return f"block {height:,}"
     age = f"{(now - block_at) // 60:.0f} min" if now - block_at >= 60 else _format_seconds(now - block_at)
-    text = f"block {height:,}, {age} ago"
-    return text if len(text) <= _SUMMARY_WIDTH else f"{height:,}, {age} ago"
+    when = "just now" if now - block_at < _JUST_NOW_SECONDS else f"{age} ago"
+    text = f"block {height:,}, {when}"
+    return text if len(text) <= _SUMMARY_WIDTH else f"{height:,}, {when}"
 
 
 def _format_rate(history: PulseHistory, counted: Counted, now: float) -> str:

@@ -4,10 +4,18 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
+from bevel_tui import api
 from bevel_tui.diagnosis.node_certificates import find_node_certificate
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.snapshot import ProcessQueryResult
+from bevel_tui.views.dashboard.node_rows import list_node_rows
+from bevel_tui.views.dashboard.node_table import collect_vitals
+from bevel_tui.views.dashboard.pod_usage import UsageHistory
 from bevel_tui.views.dashboard.pulse_chains import list_chains
+from bevel_tui.views.overview import overview
+from bevel_tui.views.situation.evaluate import evaluate_situations
 from tests.stories import T0
 from tests.ui.dashboard.dashboard_driver import dashboard
 from tests.ui.dashboard.recorded import POD, Played, healthy, partitioned
@@ -21,7 +29,7 @@ async def test_traffic_and_usage_are_shown_on_a_small_terminal() -> None:
     usages = [{"usage": {"cpu": "150000000n", "memory": "524288Ki"}}, {"usage": {"cpu": "25m", "memory": "1Gi"}}]
     played.pod_metrics = [{"metadata": {"name": POD}, "containers": usages}]
     async with dashboard(played, (80, 24)) as (pilot, _):
-        for text in ("3.5 tx/s", "block 121, 0 s ago", "Memory"):
+        for text in ("3.5 tx/s", "block 121, just now", "Memory"):
             await wait_for_text(pilot, text)
         (line,) = [line for line in picture(pilot.app).splitlines() if "✓ member-supplychain-1" in line]
         assert {"0", "175m", "1536Mi"} <= set(line.split())
@@ -52,3 +60,16 @@ def test_disabled_metrics_are_explained() -> None:
     answer = ProcessQueryResult(snapshot.networks[0].name, "carrier", "peer0", "peer", "answers", has_metrics=False)
     (facts,) = list_chains(replace(snapshot, answers=(answer,), ledgers=())).values()
     assert facts.obstacle == ("The nodes expose no metrics. Add `monitoring` to the preset.")
+
+
+@pytest.mark.parametrize(
+    ("changes", "expected"),
+    [({}, 2), ({"height": 500}, 0), ({"height": None}, 0), ({"best_height": 9000}, 1)],
+    ids=["close", "ahead", "only one answers", "downloading"],
+)
+def test_in_sync_needs_another_node_with_the_same_blocks(changes: dict[str, int | None], expected: int) -> None:
+    snapshot = healthy()
+    diagnosis = api.diagnose(snapshot)
+    rows = list_node_rows(snapshot, overview(snapshot, diagnosis), evaluate_situations(snapshot, diagnosis))
+    changed = replace(snapshot, ledgers=(replace(snapshot.ledgers[0], **changes), snapshot.ledgers[1]))
+    assert sum(collect_vitals(row, changed, UsageHistory()).is_in_sync for row in rows) == expected
