@@ -27,6 +27,7 @@ import sys
 import tempfile
 import termios
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -36,6 +37,7 @@ from typing import Any
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.kube.contexts import read
+from bevel_tui.garbage_collection import collect_garbage_sooner, reduce_garbage_collection
 from bevel_tui.sandbox.practice import start_client
 from bevel_tui.tasks import run_tasks
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
@@ -192,13 +194,15 @@ def read_cpu_seconds(pid: int) -> float:
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 
-async def count_requests(kubeconfig: str) -> int:
-    """Return how many requests the simulated API servers have received from the kubeconfig's user."""
-    total = 0
+async def count_requests(kubeconfig: str) -> Counter[str]:
+    """Return, by resource, how many requests the simulated API servers have received from the kubeconfig's user."""
+    total: Counter[str] = Counter()
     for context in read(kubeconfig).contexts:
         async with await KubeClient.connect(context.name, kubeconfig, verify=False) as client:
             counts = await client.request("GET", "/bevel-tui/metrics")
-        total += sum(entry["count"] for entry in counts["requests"] if entry["user"] == "kubernetes-admin")
+        for entry in counts["requests"]:
+            if entry["user"] == "kubernetes-admin":
+                total[entry["resource"]] += entry["count"]
     return total
 
 
@@ -217,12 +221,15 @@ def measure_dashboard(title: str, preset: str, environment: dict[str, str]) -> f
 
     print_peaks(title, measure_command(["dashboard", "--preset", preset], environment, is_done))
     share = (cpu_seconds[1] - cpu_seconds[0]) / COUNTED_SECONDS
-    print(f"{'':20} {share:.1%} of a core; {requests[1] - requests[0]} requests in {COUNTED_SECONDS} s", flush=True)
+    sent = requests[1] - requests[0]
+    print(f"{'':20} {share:.1%} of a core; {sent.total()} requests, mostly {sent.most_common(5)}", flush=True)
     return share
 
 
 async def measure_source(preset: str, kubeconfig: str) -> float:
     """Return the share of a core that watching, checking, diagnosing and sampling take without a screen."""
+    reduce_garbage_collection()
+    collect_garbage_sooner()
     watch = api.watch([api.load(preset)], kubeconfig=kubeconfig, probe=30.0)
     source = SnapshotSource(watch, kubeconfig=kubeconfig, preset=preset, clock=time.time)
     counted_from = time.monotonic() + START_SECONDS

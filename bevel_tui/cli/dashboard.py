@@ -13,6 +13,7 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
+from bevel_tui.garbage_collection import collect_garbage_sooner
 from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
@@ -167,6 +168,7 @@ def build_screen(
         connect=connect,
         setup=setup,
     )
+    collect_garbage_sooner()
     source = SnapshotSource(
         watching,
         kubeconfig=kubeconfig,
