@@ -15,12 +15,15 @@ from bevel_tui.ui.dashboard.log_box import LogEntry, draw_message
 from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.dashboard.incident_lines import draw_rule
+from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
 
 #: The number of log lines to keep, which is more than any terminal can show
 _LOG_LINES = 100
 #: Seconds that the cursor must stay on a row before its log is requested
 _LOG_DELAY = 0.2
+#: A full pane scrolls only on every Nth tick of its timer, because a busy log would dominate the CPU usage.
+_SCROLL_TICKS = 4
 
 
 class FollowedLog(NamedTuple):
@@ -44,11 +47,13 @@ class LogPane(Lines):
         self._followed: FollowedLog | None = None
         self._entries: deque[str] = deque(maxlen=_LOG_LINES)
         self._has_new_lines = False
+        self._ticks_to_wait = 0
 
     def on_mount(self) -> None:
         self.set_interval(REDRAW_PERIOD, self._show_new_lines)
 
     def on_resize(self) -> None:
+        self._ticks_to_wait = 0
         self._has_new_lines = True
 
     def follow(self, log: FollowedLog | None) -> None:
@@ -56,6 +61,7 @@ class LogPane(Lines):
         if log == self._followed:
             return
         self._followed = log
+        self._ticks_to_wait = 0
         self._has_new_lines = True
         self._entries.clear()
         self.workers.cancel_group(self, "log")
@@ -80,16 +86,20 @@ class LogPane(Lines):
 
     def _show_new_lines(self) -> None:
         """Draw any new lines. This runs on a timer because a node may log thousands of lines per second."""
-        if not self._has_new_lines:
+        self._ticks_to_wait = max(0, self._ticks_to_wait - 1)
+        if self._ticks_to_wait or not self._has_new_lines:
             return
         self._has_new_lines = False
         canvas = Canvas(self.room)
         room = max(1, self.content_region.height - 1)
-        # A stack trace would push the error that it belongs to out of this small pane.
-        messages = [entry for entry in self._entries if has_message(LogEntry.parse(entry).text)]
-        lines = [
-            line for entry in messages[-room:] for line in draw_message(entry, canvas, is_compact=self._is_compact)
-        ]
+        lines: list[Line] = []
+        for entry in reversed(self._entries):
+            # A stack trace would push the error that it belongs to out of this small pane.
+            if has_message(LogEntry.parse(entry).text):
+                lines[:0] = draw_message(entry, canvas, is_compact=self._is_compact)
+            if len(lines) > room:
+                self._ticks_to_wait = _SCROLL_TICKS
+                break
         if self._followed is not None and not self._followed.pod:
             lines = [canvas.fit(("There is no pod to read a log from.", "dim"))]
         lines = lines or [canvas.fit(("The container has not sent any log lines yet.", "dim"))]
