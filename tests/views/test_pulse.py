@@ -104,9 +104,8 @@ def test_a_channel_without_blocks_is_idle_only_while_it_works_and_is_sampled() -
 def test_a_backlog_after_a_repair_does_not_flatten_the_chart() -> None:
     later = [replace(one, transactions=one.transactions + 900) for one in read_busy(22, 40)]
     chain = ChainPulse(ORDERS, WORKING, record(read_busy(0, 20) + later))
-    above, baseline = map(strip_styles, draw_pulse([chain], 40, Canvas(80, 7))[2:4])
-    assert above.split() == ["██", "peak", "453"]
-    assert baseline.split()[1] == "▇" * 20 + "██" + "▇" * 18
+    second_row = strip_styles(draw_pulse([chain], 40, Canvas(80, 7))[2])
+    assert second_row.split() == ["▆" * 20 + "██" + "▆" * 18, "peak", "453"]
 
 
 def test_nodes_without_a_transaction_counter_show_only_blocks() -> None:

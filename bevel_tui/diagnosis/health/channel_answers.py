@@ -15,5 +15,5 @@ def list_spared_channels(health: Health) -> frozenset[str]:
 
 
 def is_channel_working(health: Health, channel: str) -> bool:
-    """Return whether a channel is known to accept transactions."""
-    return (health.answer == "yes" and not health.blocked) or channel in list_spared_channels(health)
+    """Return whether a channel is known to accept transactions. A degraded ledger may be electing a leader."""
+    return (health.answer == "yes" and not health.reason) or channel in list_spared_channels(health)

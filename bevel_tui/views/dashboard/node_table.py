@@ -114,13 +114,14 @@ def _make_cells(node: NodeVitals, *, has_networks: bool) -> dict[str, Line]:
     height = _MISSING if row.height is None else (f"{row.height:,}", "")
     place = row.organization.place
     state = row.condition.state
+    restarts = (str(row.restarts), "yellow" if row.restarts else "dim")
     spans = {
         "Network": (place.network if has_networks else "", "dim"),
         "Cluster": (place.cluster, "dim"),
         "State": (row.condition.words, style(state)),
         "Block": ("in sync", "") if is_in_sync else height,
         "Peers": _MISSING if row.peers is None else (str(row.peers), ""),
-        "Restarts": (str(row.restarts), "yellow" if row.restarts else "dim") if row.pod else _MISSING,
+        "Restarts": restarts if row.pod and state != "unknown" else _MISSING,
         "CPU": (format_cpu(usage.millicores[-1]).rjust(3), "") if usage else _MISSING,
         _TREND: (draw_cpu_trend(usage.millicores) if usage else "", "cyan"),
         "Memory": (format_memory(usage.memory), "") if usage else _MISSING,

@@ -35,7 +35,7 @@ _IDLE_SECONDS = 10.0
 #: seconds for which the chart waits for the next sample before it moves on
 _SAMPLE_WAIT = 5.0
 #: bars end at this multiple of the usual rate, so that the backlog after a repair does not flatten the rest
-_MAX_BURST = 4
+_MAX_BURST = 2
 #: a block's age is only as precise as the interval between samples
 _JUST_NOW_SECONDS = 3.0
 _TALL_ROWS = 3
