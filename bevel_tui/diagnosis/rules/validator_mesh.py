@@ -10,18 +10,19 @@ from collections.abc import Iterator, Sequence
 
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.diagnosis.health.model import join_node_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.text.enumerations import join_names
 
 #: in a larger network, a node reaches its peer limit before it is connected to all others
 _MAX_NODES = 25
 _REMEDY = (
     "If a cluster has just returned, wait two minutes. Otherwise, test the connections between the clusters with "
-    "bevel-tui check. If they work, restart these validators one at a time, so that they read their list of peers again."
+    "bevel-tui check. If they work, restart these validators one at a time, so that they read their list of peers "
+    "again. This warning pauses for a minute after each restart."
 )
 
 
@@ -40,9 +41,10 @@ def report_unconnected_validators(snapshot: Snapshot) -> Iterator[FindingDraft]:
         dependent = [state for state in validators if _may_depend_on(hub, state, health.nodes)]
         if dependent:
             first = dependent[0]
+            names = join_names([str(state.node) for state in dependent])
             yield ClusterItem(first.cluster, "Ledger", "", first.node.release).report(
                 "LEDGER-MESH",
-                f"The ledger may stop if cluster {hub} is lost. Too few peers are connected to {join_node_names(dependent)}.",
+                f"The ledger may stop if cluster {hub} is lost. Too few peers are connected to {names}.",
                 _REMEDY,
                 command=kubectl(first.node.namespace, f"delete pod {first.pod}"),
                 evidence=[f"{state.node} has {state.figures[0].peers} peers" for state in dependent],
