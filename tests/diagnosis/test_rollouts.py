@@ -66,12 +66,12 @@ def test_a_component_in_another_cluster_may_be_replaced_too() -> None:
         ("tls-handshake", node("ca-0", made=40, ready=True), True),
         ("tls-handshake", node("ca-0", made=61, ready=True), True),
         ("tls-handshake", node("ca-0", made=70, ready=True), False),
-        ("tls-handshake", node("ca-0", made=10, ready=True), False),
+        ("tls-handshake", node("ca-0", made=10, ready=True), True),
         ("tls-handshake", node("ca-0", made=40, ready=False), False),
         ("tls-handshake", node("peer-0", made=40, ready=True), False),
         ("dns-resolves", node("ca-0", made=40, ready=True), False),
     ],
-    ids=["ready-since", "same-second", "ready-before", "not-settled", "not-ready", "other-pod", "dns"],
+    ids=["ready-since", "same-second", "ready-before", "just-ready", "not-ready", "other-pod", "dns"],
 )
 def test_only_a_later_start_of_its_pod_outdates_checks(check_id, pod, expected):
     host = "ca.org.east.example.com"

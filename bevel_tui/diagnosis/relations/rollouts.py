@@ -124,10 +124,10 @@ def list_blamed_services(
             yield from ((cluster, one.service_namespace, one.service_name) for one in endpoints if one.host == name)
 
 
-def has_newly_settled_pod(snapshot: ClusterSnapshot, where: str, service: str, *, within: float) -> bool:
-    """Return whether a pod behind a Service became ready between `SETTLED` and `within` seconds ago."""
+def has_newly_ready_pod(snapshot: ClusterSnapshot, where: str, service: str, *, within: float) -> bool:
+    """Return whether a pod behind a Service became ready in the last `within` seconds."""
     pods = find_service_pods(snapshot, snapshot.find("Service", where, service))
-    return any(is_newly_ready(snapshot, pod, within + _AGE_ERROR) and not is_newly_ready(snapshot, pod) for pod in pods)
+    return any(is_newly_ready(snapshot, pod, within + _AGE_ERROR) for pod in pods)
 
 
 def downgrade_rollout_crashes(findings: Iterable[FindingDraft]) -> list[FindingDraft]:

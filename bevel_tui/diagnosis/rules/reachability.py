@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.object_fields import find_service_pods, quote
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, find_program, list_filters
 from bevel_tui.diagnosis.relations.failed_checks import read_check_facts
 from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
-from bevel_tui.diagnosis.relations.rollouts import has_newly_settled_pod, list_blamed_services
+from bevel_tui.diagnosis.relations.rollouts import has_newly_ready_pod, list_blamed_services
 from bevel_tui.diagnosis.rules.dependencies import is_address, list_node_services, locate_finding, locate_node
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
 from bevel_tui.platforms.registry import PLATFORMS
@@ -214,14 +214,13 @@ def _list_expired_secrets(snapshot: Snapshot, result: CheckResult) -> Iterator[s
 def is_outdated(snapshot: Snapshot, result: CheckResult, seconds_ago: float) -> bool:
     """Return whether a check failed only because the component was not up yet, and has started since.
 
-    The check started `seconds_ago` seconds ago. Return False during the first few seconds after the component starts,
-    when the diagnosis still treats the failure as part of a rollout.
+    The check started `seconds_ago` seconds ago.
     """
     code = choose_finding_code(result)
     if code not in list_codes("fails-in-rollout") or (result.trace is not None and result.trace.is_independent_of_node):
         return False
     services = list_blamed_services(snapshot, result.cluster, _list_blames(_locate_check(snapshot, result, code)))
-    return any(has_newly_settled_pod(*service, within=seconds_ago) for service in services)
+    return any(has_newly_ready_pod(*service, within=seconds_ago) for service in services)
 
 
 def _has_passed_elsewhere(snapshot: Snapshot, failure: CheckResult) -> bool:
