@@ -158,6 +158,15 @@ class ServiceEvaluator:
         ages = [one.block_age + leads.get(state.cluster, 0.0) for state, one in reports if one.block_age is not None]
         return min(ages, default=None)
 
+    def _find_block_time(self, service: Service) -> float | None:
+        """Return when the latest known block was made, on this machine's clock, or None if no node reports that."""
+        times = []
+        for report in self._list_consensus_reports(service):
+            age = self._find_block_age([report])
+            if age is not None:
+                times.append(report.figures.asked - age)
+        return max(times, default=None)
+
     def _is_ordering(self, service: Service) -> bool:
         """Return whether the voters have a leader or the chain has a recent block."""
         channel = self._channels.get(service.channel)
@@ -283,11 +292,10 @@ class ServiceEvaluator:
         true.
         """
         starts = sorted(state.ready_since for state in self.list_states(service) if state.is_working)
-        readings = (report.figures for report in self._list_consensus_reports(service))
-        block_times = [one.asked - one.block_age for one in readings if one.block_age is not None]
-        if not block_times or len(starts) < service.quorum.needed:
+        block_time = self._find_block_time(service)
+        if block_time is None or len(starts) < service.quorum.needed:
             return False
-        lost_at = max(*block_times, starts[0])
+        lost_at = max(block_time, starts[0])
         return starts[max(service.quorum.needed, 1) - 1] - lost_at > LATENESS
 
     def list_unshared_pools(self) -> tuple[NodeState, ...]:
@@ -341,7 +349,23 @@ class ServiceEvaluator:
             return Availability("no", describe_split(self._health))
         if not self._is_ordering(service):
             return self._evaluate_stalled_consensus(service)
+        restarted = self._list_unproven_voters(service)
+        if restarted:
+            return Availability("unknown", f"there has been no block since {join_node_names(restarted)} started")
         return Availability("unknown", describe_stuck_pools(self.stuck_pools)) if self.stuck_pools else YES
+
+    def _list_unproven_voters(self, service: Service) -> list[NodeState]:
+        """Return the voters that started after the latest block, if the next one is late and the quorum needs them.
+
+        A block from before the quorum was lost does not show that the chain has resumed.
+        """
+        block_time = self._find_block_time(service)
+        period = self._shape.metrics.block_period if self._shape.metrics else 0.0
+        if block_time is None or self._snapshot.taken - block_time <= max(period, LATENESS):
+            return []
+        restarted = [state for state in self.list_states(service) if state.ready_since > block_time]
+        others = self._list_possible(service) - {state.node for state in restarted}
+        return [] if service.quorum.is_met(others) else restarted
 
     def _evaluate_stalled_consensus(self, service: Service) -> Availability:
         """Evaluate a consensus service that has neither a leader nor a recent block.

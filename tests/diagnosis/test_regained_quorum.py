@@ -1,0 +1,34 @@
+"""A chain that has lost its quorum works again when it makes a block, not when its pods become ready."""
+
+from dataclasses import replace
+
+import pytest
+
+from tests.diagnosis.ledger_snapshots import JUST_NOW, besu_pages, describe, each, evaluate, take
+
+NETWORK = ("besu", ("bank", "east", 2, 1), ("fund", "west", 2, 1), ("shop", "north", 2, 1))
+
+
+@pytest.mark.parametrize(
+    ("restarted", "block_age", "expected"),
+    [
+        ({"west", "north"}, 20, "unknown"),
+        ({"east", "west", "north"}, 20, "unknown"),
+        ({"west", "north"}, 2, "yes"),
+        ({"north"}, 20, "yes"),
+    ],
+    ids=["old-block", "all-restarted", "new-block", "quorum-kept"],
+)
+def test_only_a_new_block_confirms_a_regained_quorum(restarted, block_age, expected):
+    pages = besu_pages(each(8, 8, 8), each(block_age, block_age, block_age))
+    before = take(describe(*NETWORK), pages)
+    after = take(describe(*NETWORK), pages, since=JUST_NOW)
+    clusters = tuple(after.cluster(one.cluster) if one.cluster in restarted else one for one in before.clusters)
+    assert evaluate(replace(before, clusters=clusters)) == (expected, [])
+
+
+def test_a_reading_from_before_the_outage_confirms_nothing():
+    snapshot = take(describe(*NETWORK), besu_pages(each(8, 8, 8), each(1, 1, 1)), since=JUST_NOW)
+    readings = tuple(replace(one, asked=one.asked - 30) for one in snapshot.ledgers)
+    assert evaluate(snapshot) == ("yes", [])
+    assert evaluate(replace(snapshot, ledgers=readings)) == ("unknown", [])
