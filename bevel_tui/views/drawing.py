@@ -542,6 +542,10 @@ def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
             untested = count - sum(state != CONNECTED for state in drawing.links.values())
             text += f", {untested} untested" if untested > 0 else ""
             captions.append(canvas.fit(("✓ " if working == count else "", "green"), (text, "dim")))
+        elif CONNECTED in drawing.links.values():
+            count = len(drawing.clusters) * (len(drawing.clusters) - 1)
+            used = list(drawing.links.values()).count(CONNECTED)
+            captions.append(canvas.fit((f"The nodes use {used} of {count} links between clusters (untested)", "dim")))
     if drawing.facts:
         captions.append(canvas.fit((" · ".join(drawing.facts), "dim")))
     return [((" " * ((canvas.width - measure(line)) // 2), ""), *line) for line in captions]

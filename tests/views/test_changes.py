@@ -146,7 +146,7 @@ def test_our_own_run_is_one_entry_and_what_it_leaves_broken_is_news():
     watch = WatchedHistory(healthy())
     running = change_east(broken, objects={**east.objects, "Lease": (lease,)}, releases=releases)
     assert watch.play(running) == [("running", "A bevel-tui run is changing the network.")]
-    assert [state for state, _ in watch.play(broken)] == ["error", "failed", "warning"]
+    assert [state for state, _ in watch.play(broken)] == ["failed", "failed", "warning"]
 
 
 def test_a_pod_that_our_repair_replaces_only_changes_the_state():

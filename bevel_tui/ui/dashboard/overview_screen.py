@@ -174,6 +174,8 @@ class DashboardScreen(NetworkScreen):
         if self.source.has_incident:  # leave more room for the cause and fix
             needs_caption = len(drawing.clusters) > 2 and bool(drawing.broken_links)
             room = (3 if height < 30 else height // 4) + needs_caption
+        elif height >= 30 and sum(len(box.nodes) for box in drawing.clusters) > height // 4:  # or for a long table
+            room = height // 6
         network_map = self.query_one(NetworkMap)
         network_map.display = self.source.has_nodes or not self.source.states or self._tabs.is_showing_place
         network_map.selectable = list(index_places(self.source.overview))
@@ -185,7 +187,7 @@ class DashboardScreen(NetworkScreen):
 
     def _draw_headlines(self) -> None:
         width, height = self.app.size
-        is_brief = self.source.has_incident and self._tabs.current == "findings"
+        is_brief = self.source.has_incident
         canvas = Canvas(width - 2, 2 if is_brief else 4)
         lines = draw_states(
             self.source.situations,
@@ -233,7 +235,6 @@ class DashboardScreen(NetworkScreen):
             self.set_focus(self.query_one(NetworkMap))
         else:
             self._tabs.choose_tab(name)
-            self._draw_headlines()
 
     def follow_findings(self) -> None:
         """Switch tabs automatically again as findings come and go, even if the user has chosen a tab."""

@@ -27,7 +27,7 @@ from bevel_tui.records.actions import Action, ActionDone, Subject
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.findings import Diagnosis
+from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.open_items import OpenItem
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.shell import quoted
@@ -223,6 +223,10 @@ class SnapshotSource:
         causes = [(one, chain) for one in situations for chain in one.causes]
         warnings = {chain.key: (one, chain) for one in situations for chain in one.chains if chain.is_warning}
         return [*causes, *warnings.values()]
+
+    def is_being_repaired(self, finding: Finding) -> bool:
+        """Return whether a repair of this finding was applied, and its outcome is still open."""
+        return self._repairing is not None and self._repair is not None and finding.id in self._repair.targets
 
     def list_history(self) -> list[ChangeEntry]:
         """Return the changes, newest first."""

@@ -48,6 +48,8 @@ def suggest_key(
 
     The key replaces the command, which the confirmation dialog shows along with its effect.
     """
+    if any(map(source.is_being_repaired, group)):
+        return replace(fix, remedy="A repair is under way.", command="", effect=""), []
     action, label = _suggest_action(source, group) if group else ("", "")
     key = get_key(widget, action) if label else ""
     if not key:

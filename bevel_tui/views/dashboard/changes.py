@@ -24,6 +24,8 @@ from bevel_tui.views.time_formats import format_period
 _KEPT = 500
 #: These findings repeat the entries for the state and for manual changes.
 _TOLD_OTHERWISE = (OUTAGE, "CHANGED")
+#: These findings already say what was changed.
+_TELLS_CHANGE = ("WL-ZERO", "HELM-GONE")
 
 
 class ChangeEntry(NamedTuple):
@@ -72,6 +74,8 @@ class ChangeHistory:
         """Yield new manual changes, including those from before the dashboard was opened, at their own time."""
         if any(situation.state.name == "deploying" for situation in situations.values()):
             return
+        roots = (root for one in situations.values() for chain in one.chains for root in chain.roots)
+        told = {(one.cluster, one.kind, one.namespace, one.name) for one in roots if one.code in _TELLS_CHANGE}
         present = set()
         for cluster in snapshot.clusters:
             for change in cluster.changed:
@@ -81,7 +85,8 @@ class ChangeHistory:
                 if self._manual_changes.get(subject) != (text, change.when):
                     self._manual_changes[subject] = (text, change.when)
                     time = convert_time(snapshot, cluster.cluster, parse_time(change.when))
-                    yield ChangeEntry(subject, "info", text, time or 0.0)
+                    if subject not in told:
+                        yield ChangeEntry(subject, "info", text, time or 0.0)
         if all(situation.state.name == "running" for situation in situations.values()):
             self._manual_changes = {subject: self._manual_changes[subject] for subject in present}
 
@@ -93,7 +98,8 @@ class ChangeHistory:
             is_expected = chain.links[0].state in ("info", "waiting")
             if roots and not is_expected and (roots[0].cluster, roots[0].namespace) != repairing:
                 self._reported_roots.update(root.id for root in roots)
-                yield ChangeEntry(roots[0], roots[0].severity, chain.links[0].sentence)
+                state = "failed" if roots[0].severity == "error" else "warning"
+                yield ChangeEntry(roots[0], state, chain.links[0].sentence)
 
     def _list_node_changes(
         self, current: Situation, previous: Situation, repairing: tuple[str, str | None] | None

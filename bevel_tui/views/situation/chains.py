@@ -92,7 +92,7 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
     observations = fix.evidence
     if root.code == "WL-ZERO":
         changes = filter(None, (_find_change(snapshot, one) for one in roots))
-        observations = (*map(describe_manual_change, changes), *(one.cause for one in roots if one.cause != sentence))
+        observations = tuple(map(describe_manual_change, changes)) or tuple(one.cause for one in roots)
     consequences = dict.fromkeys(finding.cause for one in roots for finding in list_consequences(diagnosis, one))
     subject = _get_subject(root)
     places = [f"Location: {place}" for place in fix.places if root.kind not in ("Cluster", "Ledger")]

@@ -145,6 +145,8 @@ def _describe_pods(pods: Sequence[Pod]) -> str:
     """Return the status that `kubectl get pods` shows for a pod that is not ready."""
     if not pods:
         return "no pod"
+    if pods[0].is_being_deleted:
+        return "Terminating"
     for status in pods[0].all_statuses:
         reason = (status.waiting or status.terminated).reason
         if reason not in ("", "Completed"):
