@@ -22,6 +22,7 @@ CodeRole = Literal[
     "last-resort",  # accepted as a cause only if there is no other explanation
     "only-as-cause",  # reported only as the cause of another problem
     "no-further-cause",  # a deliberate change or stored data, for example, which no other object explains
+    "manual-change",  # somebody changed the object, and the remedy is to undo that
     "network-wide",  # about a whole ledger
     "broken-link",  # a broken link on a node whose objects are all healthy
     "needs-network",  # a connection that fails if the machine has no network

@@ -19,6 +19,7 @@ from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import Outage
 from bevel_tui.views.text_width import Canvas
+from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, NOW, TWO, besu_pages, describe, each, take
 from tests.ui.dashboard.recorded import POD, healthy, image_gone, scaled_to_zero, stopped, unasked
 
 START = healthy().taken
@@ -63,6 +64,13 @@ def format_time(seconds):
     return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%SZ}"
 
 
+def make_lease(now):
+    return {
+        "metadata": {"name": "bevel-tui-besu-two-clusters", "namespace": "bevel-tui"},
+        "spec": {"holderIdentity": "me", "renewTime": format_time(now)},
+    }
+
+
 def test_a_healthy_network_has_no_history():
     assert not WatchedHistory(healthy(), healthy()).history.entries
 
@@ -71,11 +79,11 @@ def test_an_observed_outage_has_a_start_and_an_end():
     watch = WatchedHistory(healthy(), lose_quorum(), lose_quorum())
     assert read_badge(watch.situations, watch.now) == "✗ DOWN for 10 s"
     assert watch.play(healthy())[-2:] == [
-        ("ok", "The ledger works again. It was down for 20 s."),
+        ("ok", "The ledger works again. It was down for about 20 s."),
         ("ok", "The incident is resolved: the network is healthy."),
     ]
     assert watch.situation.last_incident[:2] == ((START + 10, True), START + 30)
-    assert watch.situation.outages == (Outage(START + 10, START + 30, START + 30),)
+    assert watch.situation.outages == (Outage(START + 10, START + 30, START + 30, height=2),)
 
 
 def test_an_outage_that_began_unobserved_has_a_minimum_length():
@@ -100,7 +108,7 @@ def test_unknown_neither_opens_nor_resolves_an_outage():
     assert (watch.situation.state.name, watch.situation.onset, watch.situation.outages) == ("unknown", None, ())
     assert not watch.situation.has_incident
     watch = WatchedHistory(healthy(), lose_quorum(), unasked())
-    assert watch.situation.outages == (Outage(START + 10, START + 10),)
+    assert watch.situation.outages == (Outage(START + 10, START + 10, height=2),)
     assert [entry.state for entry in watch.history.entries if not entry.about.cluster] == ["failed", "unknown"]
 
 
@@ -138,10 +146,7 @@ def test_a_healthy_network_cannot_have_a_cause():
 def test_our_own_run_is_one_entry_and_what_it_leaves_broken_is_news():
     broken = image_gone()
     east = broken.clusters[0]
-    lease = {
-        "metadata": {"name": "bevel-tui-besu-two-clusters", "namespace": "bevel-tui"},
-        "spec": {"holderIdentity": "me", "renewTime": format_time(east.now)},
-    }
+    lease = make_lease(east.now)
     releases = tuple(replace(one, status="pending-upgrade", modified=east.now - 1000) for one in east.releases)
     watch = WatchedHistory(healthy())
     running = change_east(broken, objects={**east.objects, "Lease": (lease,)}, releases=releases)
@@ -174,3 +179,51 @@ def test_a_restart_is_news():
     next(pod for pod in pods if pod["metadata"]["name"] == POD)["status"]["containerStatuses"][0]["restartCount"] = 1
     entries = WatchedHistory(healthy()).play(change_east(healthy(), objects={**objects, "Pod": pods}))
     assert entries == [("warning", "supplychain/member-supplychain-1 restarted (1 in total).")]
+
+
+def test_an_outage_stays_down_while_a_repair_holds_the_lease():
+    east = lose_quorum().clusters[0]
+    watch = WatchedHistory(healthy(), lose_quorum())
+    assert watch.play(change_east(lose_quorum(), objects={**east.objects, "Lease": (make_lease(east.now),)})) == []
+    assert (watch.situation.state.name, watch.situation.is_changing) == ("down", True)
+    assert watch.situation.quorums[0].is_short
+
+
+def test_a_stopped_chain_needs_a_new_block_to_end_its_outage():
+    pages = besu_pages(each(5, 5), each(3, 3))
+    ready = take(describe(*BESU), pages)
+    validators = [f"bank/validator-{number}" for number in (1, 2)]
+    watch = WatchedHistory(take(describe(*BESU), pages, hung=validators), ready)
+    assert watch.situation.state.name == "unknown" and watch.situation.open_outage
+    watch.play(replace(ready, ledgers=tuple(replace(one, height=24) for one in ready.ledgers)))
+    assert watch.situation.open_outage is None
+
+
+def replace_orderers(*, is_ready, answering=()):
+    """A Fabric network in which two orderers have new pods, of which only those in `answering` were queried."""
+    silent = {"orderer2", "orderer3"} - set(answering)
+    snapshot = take(describe(*TWO), lambda node: "" if node.release in silent else HEALTHY(node))
+    objects = copy.deepcopy(dict(snapshot.clusters[0].objects))
+    for pod in objects["Pod"]:
+        if pod["metadata"]["name"].endswith(("orderer2-0", "orderer3-0")):
+            pod["metadata"]["creationTimestamp"] = format_time(NOW)
+            pod["status"]["conditions"][0]["status"] = str(is_ready)
+    return change_east(snapshot, objects=objects)
+
+
+def test_starting_nodes_are_a_recovery_until_they_respond_or_take_too_long():
+    watch = WatchedHistory()
+    watch.now = NOW - 20
+    watch.play(take(describe(*TWO), HEALTHY, hung=["maker/orderer2", "maker/orderer3"]))
+    watch.play(replace_orderers(is_ready=False))
+    (chain,) = watch.situation.causes
+    assert chain.links[0].sentence == "Recovering: maker/orderer2 and maker/orderer3 are starting."
+    assert (watch.situation.state.name, chain.roots, chain.links[1].key) == ("down", (), "earlier")
+    late = copy.copy(watch)
+    late.now += 200
+    late.play(replace_orderers(is_ready=False))
+    assert late.situation.causes[0].roots
+    watch.play(replace_orderers(is_ready=True, answering=["orderer2"]))
+    assert (watch.situation.state.name, watch.situation.starting) == ("degraded", ("maker/orderer3",))
+    watch.play(replace_orderers(is_ready=True, answering=["orderer2", "orderer3"]))
+    assert watch.situation.state.name == "running"

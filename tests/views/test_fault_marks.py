@@ -16,7 +16,7 @@ from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.views.deployment.run_drawing import describe_reachability, describe_run
 from bevel_tui.views.drawing import AFFECTED, CONNECTED, draw
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import CAUSE, SUSPECT, strip_styles
+from bevel_tui.views.state_labels import CAUSE, strip_styles
 from bevel_tui.views.text_width import Canvas
 from tests.diagnosis.record import comparable
 from tests.remedies.cases import CASES
@@ -124,7 +124,7 @@ def test_cordoned_machines_mark_their_cluster_as_the_cause_and_the_pending_pod_a
     cordoned = [{**own, "spec": other["spec"]} for own, other in zip(west.objects["Node"], machines, strict=True)]
     snapshot = replace_in_west(recorded, "Pod", "StatefulSet", "EndpointSlice", Node=cordoned)
     assert list_root_causes(snapshot) == [("NODE-CORDONED", "west")]
-    assert list_marks(draw_snapshot(snapshot), [SUSPECT]) == ["west"]
+    assert list_marks(draw_snapshot(snapshot), [CAUSE]) == ["west"]
     assert list_marks(draw_snapshot(snapshot), ["failed"]) == ["carrier/member#1"]
 
 

@@ -59,6 +59,8 @@ def report_node_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
         yield from _report_uninitialized_node(snapshot, node)
     if nodes and all(node.spec.flag("unschedulable") for node in nodes):
         cause = f"All {len(nodes)} Kubernetes nodes in cluster {snapshot.cluster} are cordoned."
+        if len(nodes) == 1:
+            cause = f"The only Kubernetes node in cluster {snapshot.cluster} is cordoned."
         remedy = load_advice("uncordon")
         command = kubectl(None, "get nodes")
         facts = Facts(owner_command=kubectl(None, f"uncordon {' '.join(node.name for node in nodes)}"))

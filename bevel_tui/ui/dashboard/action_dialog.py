@@ -91,7 +91,7 @@ def confirm_fixes(
     text = "\n\n".join(clean(f"{action.subject or action.name}: {action.effect}") for action in actions)
 
     start = partial(_start_actions, screen, source, actions, group)
-    title = f"{format_action_label(*actions)}?"
+    title = f"{ACTION_KINDS[actions[0].kind][1]} ({len(actions)} repairs)?"
     show_choice_dialog(screen.app, title, text, NOT_NOW, make_yes_button("Do it", start, alias="d"))
 
 
@@ -109,7 +109,8 @@ async def _run_actions(
     repair = source.describe_repair(actions, subjects)
     for action in actions:
         result = await source.act(action)
-        app.notify(clean(result.message), severity="information" if result.ok else "error")
+        if not result.ok or len(actions) == 1:
+            app.notify(clean(result.message), severity="information" if result.ok else "error")
         if action.kind != "rerun-checks":
             source.follow_repair(repair, "" if result.ok else result.message)
         if not result.ok:

@@ -370,7 +370,9 @@ class DashboardScreen(NetworkScreen):
         row = self.query_one(IncidentTab).selected
         group = row.chain.roots if row and target and self._tabs.current == "findings" else ()
         fixes = list_common_fixes(self.source, group) if group and not find_managed_verb(group[0]) else []
-        if len(fixes) > 1:
+        if isinstance(target, Finding) and self.source.is_repair_running:
+            self.notify("Wait until the repair or run that is under way has finished.")
+        elif len(fixes) > 1:
             confirm_fixes(self, self.source, fixes, group)
         elif target is not None and (isinstance(target, Finding) or self.source.actions(target)):
             offer_actions(self, self.source, target)

@@ -73,7 +73,7 @@ class OverviewTabs(TabbedBox):
         self.current = "findings"
         self._is_chosen = False
         self._titles_by_tab = dict(TABS)
-        self._has_failed_checks = False
+        self._checks_mark = ""
         self._footnote: tuple[object, ...] = ()
         #: Whether the details of the map's selection cover the current tab
         self.is_showing_place = False
@@ -96,7 +96,8 @@ class OverviewTabs(TabbedBox):
         has_failed = any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks)
         titles = self._titles_by_tab = dict(TABS)
         titles["findings"] += _count_chains([chain for _, chain in self._source.list_chains()])
-        self._has_failed_checks = has_failed and self._source.has_nodes
+        mark = "unknown" if any(row.note for row in self._source.overview.clusters) else ""
+        self._checks_mark = ("failed" if has_failed else mark) if self._source.has_nodes else ""
         self._draw_titles()
 
     def _draw_titles(self) -> None:
@@ -123,14 +124,16 @@ class OverviewTabs(TabbedBox):
     def draw_footnote(self) -> None:
         """Show links to the map and the reachability screen, followed by the age of the checks."""
         ages = describe_check_ages(self._source)
-        if self._footnote == (ages, self._has_failed_checks):
+        if self._footnote == (ages, self._checks_mark):
             return
-        self._footnote = (ages, self._has_failed_checks)
+        self._footnote = (ages, self._checks_mark)
         self.border_subtitle = Content.assemble(
             self._draw_link("places", "Map"),
             "  ",
             self._draw_link("checks", "Reachability"),
-            (f" {glyph('failed')}", "bold $error") if self._has_failed_checks else "",
+            (f" {glyph(self._checks_mark)}", "bold $error" if self._checks_mark == "failed" else "$warning")
+            if self._checks_mark
+            else "",
             f" · {ages}" if ages else "",
         )
 

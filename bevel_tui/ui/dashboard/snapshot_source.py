@@ -132,6 +132,7 @@ class SnapshotSource:
         self.repair_outcome: RepairOutcome | None = None
         self._repair: AppliedRepair | None = None
         self._repair_expires = 0.0
+        self._is_acting = False
         self.pulse = PulseFeed(clock, is_probing=is_probing)
         self.revision = 0
         self.problem: BevelError | None = None
@@ -224,6 +225,11 @@ class SnapshotSource:
         warnings = {chain.key: (one, chain) for one in situations for chain in one.chains if chain.is_warning}
         return [*causes, *warnings.values()]
 
+    @property
+    def is_repair_running(self) -> bool:
+        """Whether this dashboard, or anybody's run, is changing a network that has an incident."""
+        return self._is_acting or any(one.onset and one.is_changing for one in self.situations.values())
+
     def is_being_repaired(self, finding: Finding) -> bool:
         """Return whether a repair of this finding was applied, and its outcome is still open."""
         return self._repairing is not None and self._repair is not None and finding.id in self._repair.targets
@@ -261,7 +267,8 @@ class SnapshotSource:
         now = self.snapshot.taken
         previous = self.repair_outcome
         state = self.states.get(self._repair.network)
-        if state is not None and state.name == "deploying":  # the time to recover starts when the run ends
+        # The time to recover starts when the run ends.
+        if state is not None and self.situations[self._repair.network].is_changing:
             self._repair = replace(self._repair, applied_at=now)
             self._repair_expires = now + _REPAIR_LIFETIME
         outcome = evaluate_repair(self._repair, self.snapshot, self.diagnosis, state)
@@ -273,7 +280,7 @@ class SnapshotSource:
             )
             if outcome.state != "waiting":
                 self._history.entries.append(ChangeEntry(subject, outcome.state, outcome.sentence, now))
-        elif now > self._repair_expires:
+        elif now > self._repair_expires or (self._repair.error and self._repair.targets and not self.diagnosis.roots):
             self._repair = self.repair_outcome = None
         is_open = outcome.state == "waiting"
         self._repairing = (self._repair.cluster, self._repair.namespace) if self._repair and is_open else None
@@ -336,6 +343,7 @@ class SnapshotSource:
         """Perform a confirmed action. Cluster errors are returned in the result instead of being raised."""
         if action.kind != "rerun-checks":
             self._repairing = (action.cluster, action.namespace)
+            self._is_acting = True
         try:
             if action.kind == "rerun-checks" and self.watch is not None and not self.readonly:
                 await self.watch.probe(action.network)
@@ -344,6 +352,8 @@ class SnapshotSource:
                 result = await api.act(action, kubeconfig=self.kubeconfig, readonly=self.readonly)
         except BevelError as error:
             result = ActionDone(ok=False, message=error.message)
+        finally:
+            self._is_acting = False
         kind, name = ACTION_KINDS[action.kind]
         subject = objects.ScreenSubject(action.cluster, kind, action.namespace, action.name)
         text = f"{name} ({action.subject or action.name}): {result.message}"

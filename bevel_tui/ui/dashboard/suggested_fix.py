@@ -9,6 +9,7 @@ from typing import cast
 from textual.widget import Widget
 
 from bevel_tui.api.repairs import is_fix
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.ui.base import BaseScreen
@@ -18,9 +19,6 @@ from bevel_tui.views.finding_groups import describe_cause
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, wrap
-
-#: The remedies for these codes only say what the key does. Others have conditions that the user must read.
-_SELF_EXPLANATORY = frozenset({"WL-ZERO", "CHANGED"})
 
 
 def get_key(widget: Widget, action: str) -> str:
@@ -34,6 +32,9 @@ def draw_cause(widget: Widget, source: SnapshotSource, group: Sequence[Finding],
     If the user can apply the fix by pressing a key, that key is shown instead of the command.
     """
     problem = replace(describe_cause(source.diagnosis, group, is_brief=True), code="")
+    for _, chain in source.list_chains():
+        if chain.roots == tuple(group):
+            problem = replace(problem, command=chain.fix.command, effect=chain.fix.effect)
     problem, keys = suggest_key(widget, source, group, problem)
     lines = draw_problem(problem, canvas, evidence=False)
     for key, label in keys:
@@ -48,13 +49,13 @@ def suggest_key(
 
     The key replaces the command, which the confirmation dialog shows along with its effect.
     """
-    if any(map(source.is_being_repaired, group)):
-        return replace(fix, remedy="A repair is under way.", command="", effect=""), []
+    if source.is_repair_running or any(map(source.is_being_repaired, group)):
+        return replace(fix, remedy="A repair or another bevel-tui run is under way.", command="", effect=""), []
     action, label = _suggest_action(source, group) if group else ("", "")
     key = get_key(widget, action) if label else ""
     if not key:
         return fix, []
-    if action == "act" and fix.code in _SELF_EXPLANATORY and not fix.details:
+    if action == "act" and fix.code in list_codes("manual-change") and not fix.details:
         fix = replace(fix, remedy="")
     return fix if fix.effect == "reads" else replace(fix, command="", effect=""), [(key, label)]
 

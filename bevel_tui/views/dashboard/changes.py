@@ -17,7 +17,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.situation.chains import describe_manual_change
 from bevel_tui.views.situation.model import MarkedNode, Situation
-from bevel_tui.views.situation.periods import convert_time
+from bevel_tui.views.situation.periods import LONGEST_GAP, convert_time
 from bevel_tui.views.time_formats import format_period
 
 #: The maximum number of changes to keep
@@ -57,7 +57,7 @@ class ChangeHistory:
         entries = list(self._list_manual_changes(snapshot, situations))
         for name, current in situations.items():
             previous = self._situations.get(name)
-            if current.state.name != "deploying":
+            if not current.is_changing:
                 entries += self._list_new_causes(current, repairing)
                 entries += self._list_node_changes(current, previous or current, repairing)
             label = f"{name}: " if len(situations) > 1 else ""
@@ -72,7 +72,7 @@ class ChangeHistory:
 
     def _list_manual_changes(self, snapshot: Snapshot, situations: Mapping[str, Situation]) -> Iterator[ChangeEntry]:
         """Yield new manual changes, including those from before the dashboard was opened, at their own time."""
-        if any(situation.state.name == "deploying" for situation in situations.values()):
+        if any(situation.is_changing for situation in situations.values()):
             return
         roots = (root for one in situations.values() for chain in one.chains for root in chain.roots)
         told = {(one.cluster, one.kind, one.namespace, one.name) for one in roots if one.code in _TELLS_CHANGE}
@@ -131,10 +131,14 @@ def _compare_states(current: Situation, previous: Situation | None) -> Iterator[
     was = previous.state.name if previous else "asking"
     if previous and previous.open_outage and not current.open_outage and state.has_nodes:
         outage = current.outages[-1]
-        is_exact = outage.is_start_known and outage.last_seen == outage.end
-        length = format_period(outage.last_seen - outage.start, is_exact=is_exact)
+        # Both ends are noticed a few seconds late.
+        is_observed = outage.is_start_known and current.taken - outage.last_seen <= LONGEST_GAP
+        length = ("about " if is_observed else "") + format_period(
+            outage.last_seen - outage.start, is_exact=is_observed
+        )
         yield "ok", f"The ledger works again. It was down for {length}."
-    if state.name in (was, "asking"):
+    is_within_incident = bool(previous and previous.onset and current.onset) and state.name != "down"
+    if state.name in (was, "asking") or (is_within_incident and "deploying" in (was, state.name)):
         return
     if state.name == "running" and previous and previous.onset:
         yield "ok", "The incident is resolved: the network is healthy."

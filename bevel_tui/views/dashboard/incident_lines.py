@@ -32,7 +32,7 @@ def draw_meters(situation: Situation, canvas: Canvas, *, is_roomy: bool) -> list
             min(same_kind, key=lambda meter: (meter.answer != "no", meter.count_members("yes") - meter.needed))
         )
     if not is_roomy:
-        lines = [((f"{meter.title}  ", "dim"), *_draw_count(meter, 0), ("    ", "")) for meter in meters]
+        lines = [((meter.title.ljust(_TITLE_WIDTH), "dim"), *_draw_count(meter, 0), ("    ", "")) for meter in meters]
         if lines and sum(map(measure, lines)) - 4 <= canvas.width:
             lines = [tuple(span for line in lines for span in line)]
         return [canvas.fit(*line[:-1]) for line in lines]
@@ -41,7 +41,7 @@ def draw_meters(situation: Situation, canvas: Canvas, *, is_roomy: bool) -> list
     for meter in meters:
         scopes = (f"   {join_names(meter.scopes, most=2)}".rstrip(), "dim")
         lines.append(canvas.fit((meter.title.ljust(_TITLE_WIDTH), "dim"), *_draw_count(meter, widest), scopes))
-    clients = sorted(situation.clients.items(), key=lambda client: client[1] == "yes")
+    clients = situation.clients.items()
     spans = [span for name, answer in clients for span in (_MEMBER_SIGNS[answer], (f"{name}  ", ""))]
     return [*lines, canvas.fit(("Clients".ljust(_TITLE_WIDTH), "dim"), *spans)] if spans else lines
 
@@ -104,7 +104,8 @@ def draw_last_incident(situation: Situation, canvas: Canvas) -> list[Line]:
     if incident is None or situation.onset:
         return []
     length = format_period(incident.end - incident.onset.time, is_exact=incident.onset.is_exact)
-    text = f"It ended at {format_moment(incident.end, situation.taken)}, after {length}. {incident.cause}"
+    text = f"It ended at {format_moment(incident.end, situation.taken)}, after {length}."
+    text += f" Cause at the time: {incident.cause}" if incident.cause else ""
     return [(), draw_rule("Last incident", canvas), *wrap(canvas, text, hang=0), ()]
 
 

@@ -32,7 +32,7 @@ def draw_states(
         badge = state.draw_badge(_describe_duration(situation, now))
         label = f"{name}: " if len(situations) > 1 else ""
         reason = f": {state.reason}" if state.reason and not is_brief else ""
-        sentence = state.verdict if state.verdict and is_brief else state.sentence
+        sentence = f"{state.verdict}, but has a problem" if state.verdict and is_brief else state.sentence
         line = (badge, (f"  {label}{sentence}", "bold"), (reason, ""))
         note = f"{menu_key} {RESUME.label}" if menu_key and state.action == RESUME else _count_nodes(situation)
         room = canvas.width - measure(line)

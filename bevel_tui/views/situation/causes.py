@@ -47,17 +47,21 @@ def mark_causes(
             continue
         if root.severity == "error":
             yield MarkedCause(location, CAUSE)
-        elif state.name != "running" and not has_error and _is_on_broken_path(snapshot, diagnosis, network, root):
-            yield MarkedCause(location, SUSPECT)
+        elif state.name != "running" and not has_error:
+            yield MarkedCause(location, _mark_warning(snapshot, diagnosis, network, root))
         else:
             yield MarkedCause(location, "warning")
 
 
-def _is_on_broken_path(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts, root: Finding) -> bool:
-    path_nodes = {one.node for one in list_path_nodes(evaluate_health(snapshot, network))}
+def _mark_warning(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts, root: Finding) -> str:
+    """Return `CAUSE` if a warning's consequence keeps a node down, and `SUSPECT` if it only lies on a broken path."""
+    path = list_path_nodes(evaluate_health(snapshot, network))
+    mark = "warning"
     for finding in (root, *list_consequences(diagnosis, root)):
-        if finding.kind == "Ledger" or path_nodes.intersection(
-            locate_cause(snapshot, diagnosis, network, finding).nodes
-        ):
-            return True
-    return False
+        nodes = locate_cause(snapshot, diagnosis, network, finding).nodes
+        states = [one.state for one in path if one.node in nodes]
+        if finding is not root and "down" in states:
+            return CAUSE
+        if finding.kind == "Ledger" or states:
+            mark = SUSPECT
+    return mark

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence
@@ -22,7 +23,7 @@ from bevel_tui.views.finding_groups import describe_cause, describe_locations, g
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.situation.causes import MarkedCause, is_expected
 from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, QuorumMeter, Situation
-from bevel_tui.views.situation.node_marks import FAULTY, is_about_node
+from bevel_tui.views.situation.node_marks import is_about_node
 from bevel_tui.views.situation.periods import convert_time, find_failure_time
 from bevel_tui.views.state_labels import CAUSE, SUSPECT
 
@@ -31,8 +32,7 @@ _SYMPTOM_KINDS = frozenset({"Ledger", "Host", "Service"})
 _MAX_EVENTS = 4
 #: nodes whose names take more characters are only counted
 _LONGEST_NAMES = 45
-#: the node labels that can complete "the node is"
-_ADJECTIVES = frozenset({"unreachable", "isolated", "behind", "ahead", "stalled", "suspected", "lost"})
+_WAIT = "Wait for the start to finish. If it takes more than three minutes, this page shows what is wrong."
 _NO_CAUSE = "No cause has been found yet."
 _KEEP_WATCHING = "If this persists, test every connection with `bevel-tui check`."
 _CLIENT_ANSWERS = {"yes": "can", "no": "cannot", "unknown": "may be unable to"}
@@ -52,23 +52,18 @@ def list_chains(
     snapshot: Snapshot, diagnosis: Diagnosis, health: Health, situation: Situation, causes: Sequence[MarkedCause]
 ) -> list[CausalChain]:
     """Return a network's causes, followed by its warnings. `situation` must have everything but its chains."""
-    suspects = [cause.location.finding for cause in causes if cause.mark == SUSPECT]
+    marks = {cause.location.finding.id: cause.mark for cause in causes}
     chains = []
     for roots in group_by_cause(diagnosis.roots):
-        mark = CAUSE if roots[0].severity == "error" else roots[0].severity
-        if any(root in suspects for root in roots):
-            mark = SUSPECT
-        elif is_expected(roots[0], situation.state):
-            mark = "waiting"
-        chain = _start_chain(snapshot, diagnosis, roots, mark)
-        nodes = [node for node in situation.nodes if node.is_cause and node.cause in roots]
-        if roots[0].code == "WL-ZERO" and len(nodes) == len(roots) > 1:
-            chain = replace(chain, links=(replace(chain.links[0], sentence=f"{_name_nodes(nodes)} were scaled to 0."),))
+        root = roots[0]
+        mark = marks.get(root.id, CAUSE if root.severity == "error" else root.severity)
+        chain = _start_chain(snapshot, diagnosis, roots, "waiting" if is_expected(root, situation.state) else mark)
         if not chain.is_warning:
             effects = _follow_cause(snapshot, diagnosis, health, situation, roots)
             chain = replace(chain, links=(*chain.links, *effects))
-        chains.append(chain)
-    if situation.state.name in ("down", "degraded", "unknown") and all(chain.is_warning for chain in chains):
+        chains.append(_shorten_scaling(snapshot, chain, situation) if root.code == "WL-ZERO" else chain)
+    needs_story = situation.onset is not None or situation.state.name == "unknown"
+    if needs_story and all(chain.is_warning for chain in chains):
         chains.append(_describe_unexplained(snapshot, health, situation))
     return sorted(chains, key=lambda chain: chain.is_warning)
 
@@ -79,7 +74,7 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
     if root.facts.owner_command and root.advice.command:
         fix = replace(fix, command=root.facts.owner_command.bind(root.advice.command.access).render(), effect="changes")
     sentence = fix.cause
-    change = _find_change(snapshot, root)
+    change = find_change(snapshot, root)
     time = convert_time(snapshot, root.cluster, parse_time(change.when)) if change else None
     if change and root.code == "CHANGED":
         sentence = describe_manual_change(change)
@@ -87,16 +82,12 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
         sentence = _NO_CAUSE
     elif fix.change:
         sentence = f"{sentence.removesuffix('.')}: {fix.change}."
-    if len(roots) > 1 and root.code != "WL-ZERO":
+    if len(roots) > 1:
         sentence += f" This affects {describe_locations(roots)}."
-    observations = fix.evidence
-    if root.code == "WL-ZERO":
-        changes = filter(None, (_find_change(snapshot, one) for one in roots))
-        observations = tuple(map(describe_manual_change, changes)) or tuple(one.cause for one in roots)
     consequences = dict.fromkeys(finding.cause for one in roots for finding in list_consequences(diagnosis, one))
     subject = _get_subject(root)
     places = [f"Location: {place}" for place in fix.places if root.kind not in ("Cluster", "Ledger")]
-    evidence = (*observations, *_list_events(snapshot, subject), *fix.details, *consequences, *places)
+    evidence = (*fix.evidence, *_list_events(snapshot, subject), *fix.details, *consequences, *places)
     link = ChainLink(root.id, "cause", mark, sentence, subject, evidence, root, root.trace, time)
     return CausalChain(tuple(roots), (link,), fix, is_warning=mark not in (CAUSE, SUSPECT))
 
@@ -116,14 +107,8 @@ def _follow_cause(
             "effect", "effect", first.severity, get_short_cause(first), _get_subject(first), _quote(effects), first
         )
     is_repetition = root.facts.names_node or (root.kind == "Ledger" and root.code != OUTAGE)
-    # A node whose only fault is the cause itself adds nothing to the story.
-    is_scaled_node = root.code == "WL-ZERO" and any(node.is_cause for node in nodes)
-    has_symptom = any(node.condition.words != FAULTY for node in nodes)
-    if (
-        has_symptom
-        and not is_scaled_node
-        and not (is_repetition and any(node.is_cause and node.has_ready_pod for node in nodes))
-    ):
+    has_symptom = not all(node.is_latent for node in nodes)
+    if has_symptom and not (is_repetition and any(node.is_cause and node.has_ready_pod for node in nodes)):
         yield _describe_nodes(snapshot, nodes, [one for one in symptoms if one not in effects])
     needed = {str(state.node) for state in health.nodes if state not in health.tolerated}
     reaches_ledger = any(finding.kind == "Ledger" for finding in (root, *consequences))
@@ -133,16 +118,43 @@ def _follow_cause(
         yield from _describe_outcome(health, situation)
 
 
+def _shorten_scaling(snapshot: Snapshot, chain: CausalChain, situation: Situation) -> CausalChain:
+    """Name the nodes that were scaled to 0 in the cause, which makes a link about them redundant."""
+    nodes = [node for node in situation.nodes if node.is_cause and node.cause in chain.roots]
+    if len(nodes) != len(chain.roots):
+        return chain
+    cause, *effects = chain.links
+    changes = filter(None, (find_change(snapshot, root) for root in chain.roots))
+    evidence = tuple(map(describe_manual_change, changes)) or tuple(root.cause for root in chain.roots)
+    sentence = f"{_name_nodes(nodes)} {'was' if len(nodes) == 1 else 'were'} scaled to 0."
+    cause = replace(cause, sentence=sentence, evidence=(*evidence, *chain.fix.details, situation.state.text))
+    return replace(chain, links=(cause, *(link for link in effects if link.role != "node")))
+
+
 def _describe_unexplained(snapshot: Snapshot, health: Health, situation: Situation) -> CausalChain:
-    sentence = _NO_CAUSE if situation.onset else f"{situation.state.text}."
-    links = [ChainLink(f"unexplained/{situation.network}", "cause", "unknown", sentence, None, (situation.state.text,))]
-    nodes = [node for node in situation.nodes if not node.condition.is_working]
-    if nodes:
-        links.append(_describe_nodes(snapshot, nodes, ()))
+    """Describe a state that no finding explains, which is normal while nodes start or a run is at work."""
+    incident = situation.last_incident
+    earlier_cause = incident.cause if incident and incident.onset == situation.onset else ""
+    starting = [node for node in situation.nodes if node.name in situation.starting]
+    link = ChainLink(f"unexplained/{situation.network}", "cause", "unknown", _NO_CAUSE, None, (situation.state.text,))
     remedy = _KEEP_WATCHING
+    if starting:
+        sentence = f"Recovering: {_name_nodes(starting)} {'is' if len(starting) == 1 else 'are'} starting."
+        link = replace(link, state="running", sentence=sentence, subject=starting[0].workload)
+        remedy = _WAIT
+    elif earlier_cause:
+        link = replace(link, sentence="The cause is no longer seen, but the recovery is not confirmed yet.")
+    elif situation.onset is None:
+        link = replace(link, sentence=f"{situation.state.text}.")
+    links = [link]
+    if earlier_cause:
+        links.append(ChainLink("earlier", "effect", "ok", f"Earlier cause: {earlier_cause}", None, link.evidence))
+    nodes = [node for node in situation.nodes if not node.condition.is_working]
+    if nodes and not starting:
+        links.append(_describe_nodes(snapshot, nodes, ()))
     if snapshot.unseen:
         remedy = f"The kubeconfig has no context for these clusters: {', '.join(snapshot.unseen)}. {remedy}"
-    return CausalChain((), (*links, *_describe_outcome(health, situation)), Problem(sentence, remedy))
+    return CausalChain((), (*links, *_describe_outcome(health, situation)), Problem(link.sentence, remedy))
 
 
 def _name_nodes(nodes: Sequence[MarkedNode]) -> str:
@@ -164,18 +176,16 @@ def _describe_nodes(snapshot: Snapshot, nodes: Sequence[MarkedNode], symptoms: S
     verb = "is" if len(nodes) == 1 else "are"
     if state == "unknown":
         sentence = f"{names} could not be checked."
+    elif all(node.pods and not node.pods[0].pod_spec.node_name for node in nodes):
+        sentence = f"{names} cannot be scheduled ({words})."
     elif not any(node.has_ready_pod for node in nodes):
         sentence = f"{names} {verb} down ({words})."
-    elif words in _ADJECTIVES:
-        sentence = f"{names} {verb} {words}."
     else:
         sentence = f"{names} {verb} not working ({words})."
     evidence = list(_quote(symptoms))
-    for node in nodes:
-        reason = node.condition.reason or node.condition.words
-        evidence.append(reason if node.name in reason else f"{node.name}: {reason}")
+    evidence += dict.fromkeys(node.condition.reason for node in nodes if node.condition.reason)
     first = nodes[0]
-    for pod in first.pods:
+    for pod in () if first.has_ready_pod else first.pods:
         evidence += _list_events(snapshot, ScreenSubject(first.step.cluster, "Pod", pod.namespace, pod.name))
     return ChainLink(
         "nodes", "node", state, sentence, first.workload, tuple(evidence), time=find_failure_time(snapshot, nodes)
@@ -208,7 +218,7 @@ def _name_victims(health: Health, situation: Situation) -> tuple[str, str]:
         return "failed", f"Clients of {join_names(health.blocked, most=3)} cannot send transactions."
     if health.is_joined or health.answer == "no":
         return "failed" if health.answer == "no" else "warning", f"{situation.state.sentence}."
-    if health.answer == "yes":
+    if health.answer == "yes" and not situation.open_outage:
         return "ok", "The ledger still accepts transactions."
     if situation.open_outage:
         return "unknown", "The ledger was down, and has not been seen to recover."
@@ -236,9 +246,10 @@ def _list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[str]:
     return [f"Event {reason}: {message}" for reason, message in messages.items()]
 
 
-def _find_change(snapshot: Snapshot, root: Finding) -> ChangedObject | None:
+def find_change(snapshot: Snapshot, root: Finding) -> ChangedObject | None:
+    """Return the manual change that a finding reports, if it reports one."""
     cluster = snapshot.cluster(root.cluster)
-    for change in cluster.changed if cluster and root.code in ("CHANGED", "WL-ZERO") else ():
+    for change in cluster.changed if cluster and root.code in list_codes("manual-change") else ():
         if (change.kind, change.namespace or None, change.name) == (root.kind, root.namespace, root.name):
             return change
     return None

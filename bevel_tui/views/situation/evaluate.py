@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.relations.network_presence import is_run_active
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
@@ -18,6 +19,7 @@ from bevel_tui.views.situation.model import CausalChain, ChainLink, PastIncident
 from bevel_tui.views.situation.node_marks import mark_nodes
 from bevel_tui.views.situation.periods import add_periods
 from bevel_tui.views.situation.place_marks import mark_links, mark_places
+from bevel_tui.views.situation.recovery import demand_proof, demote_symptoms, list_starting_nodes, look_behind_run
 
 
 def evaluate_situations(
@@ -37,9 +39,16 @@ def evaluate_situations(
 
 def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | None, *, is_asking: bool) -> Situation:
     network = snapshot.networks[0]
+    is_changing = is_run_active(snapshot, network.name)
+    if is_changing and previous and previous.open_outage:
+        snapshot = look_behind_run(snapshot, diagnosis)
     seen = [network.name] if previous and previous.state.name != "absent" else []
     state = evaluate_networks(snapshot, diagnosis, is_asking=is_asking, seen=seen)[network.name]
     health = evaluate_health(snapshot, network)
+    starting = list_starting_nodes(snapshot, previous) if previous else []
+    if previous:
+        state = demand_proof(state, health, previous, starting)
+        diagnosis = demote_symptoms(snapshot, diagnosis, previous) if starting else diagnosis
     causes = list(mark_causes(snapshot, diagnosis, network, state))
     nodes = tuple(mark_nodes(snapshot, diagnosis, network, causes))
     places = mark_places(snapshot, causes, nodes)
@@ -47,6 +56,9 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
         network.name,
         state,
         snapshot.taken,
+        last_incident=previous.last_incident if previous else None,
+        is_changing=is_changing,
+        starting=tuple(str(one.node) for one in starting),
         clients={name: verdict.answer for name, verdict in health.organizations.items()},
         quorums=list_meters(health),
         nodes=nodes,
@@ -71,7 +83,7 @@ def _summarize_incident(current: Situation, previous: Situation | None) -> PastI
 
 
 def _date_links(chain: CausalChain, current: Situation, previous: Situation | None) -> CausalChain:
-    """Give the links that appeared during an observed incident that time, and keep the times that links already have.
+    """Give the links that appeared at the start of an observed incident that time, and keep the times that links already have.
 
     A cause is often diagnosed after its effect. That is not when it happened, so it then gets no time.
     """
@@ -82,10 +94,11 @@ def _date_links(chain: CausalChain, current: Situation, previous: Situation | No
     is_observed = current.onset is not None and current.onset.is_exact and bool(chain.roots)
     links: list[ChainLink] = []
     latest = current.taken
+    is_first_cause = current.last_incident is None or current.last_incident.onset != current.onset
     for link in reversed(chain.links):
         time = link.time
         if time is None and link.state not in ("ok", "unknown"):
-            time = known.get(link.key, current.taken if is_observed else None)
+            time = known.get(link.key, current.taken if is_observed and is_first_cause else None)
             time = time if time is not None and time <= latest else None
         latest = min(latest, time or latest)
         links.insert(0, replace(link, time=time))

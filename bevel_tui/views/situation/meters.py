@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from bevel_tui.diagnosis.health.model import Answer, Health, QuorumCount
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum
 from bevel_tui.views.situation.model import QuorumMeter
@@ -10,8 +12,9 @@ from bevel_tui.views.situation.model import QuorumMeter
 def list_meters(health: Health) -> tuple[QuorumMeter, ...]:
     """Return a meter for each quorum. Channels and contracts with the same count share one."""
     scopes: dict[QuorumMeter, list[str]] = {}
-    for count in health.quorums:
-        service = count.service
+    for counted in health.quorums:
+        service = counted.service
+        count = replace(counted, working=counted.working - _list_unjoined(health, counted))
         members = [_count_member(part, count) for part in service.quorum.parts]
         for voter in service.unknown_voters:
             members.append((voter, "unknown"))
@@ -25,6 +28,12 @@ def list_meters(health: Health) -> tuple[QuorumMeter, ...]:
             names = scopes.setdefault(QuorumMeter(title, role, (), tuple(members), needed, count.answer), [])
             names += filter(None, [service.contract or service.channel])
     return tuple(meter._replace(scopes=tuple(dict.fromkeys(names))) for meter, names in scopes.items())
+
+
+def _list_unjoined(health: Health, count: QuorumCount) -> set[LedgerNode]:
+    """Return the voters that have no leader although the others have one."""
+    readings = {state.node: state.find_figures(count.service.channel) for state in health.nodes}
+    return {node for node, one in readings.items() if one and one.has_leader is False and count.answer == "yes"}
 
 
 def _count_member(part: NodeQuorum | LedgerNode, count: QuorumCount) -> tuple[str, Answer]:

@@ -25,8 +25,8 @@ class Outage(NamedTuple):
     """A period in which the ledger accepted no transactions.
 
     `end` is None until the ledger is seen to work, is stopped on purpose, or is down again after a long unknown time.
-    `last_seen` is when the state stopped
-    saying Down; the rest of the outage is only unknown. Without `is_start_known`, it may have begun earlier.
+    `last_seen` is when the state stopped saying Down; the rest of the outage is only unknown.
+    Without `is_start_known`, it may have begun earlier.
     """
 
     start: float
@@ -35,6 +35,8 @@ class Outage(NamedTuple):
     is_start_known: bool = True
     #: the channels that worked throughout
     spared: frozenset[str] = frozenset()
+    #: the block at which a chain with a steady block period stopped
+    height: int | None = None
 
 
 class Onset(NamedTuple):
@@ -78,6 +80,8 @@ class MarkedNode:
     condition: NodeCondition
     cause: Finding | None = None
     is_cause: bool = False
+    #: whether the node is the cause, although it still responds normally
+    is_latent: bool = False
     pods: tuple[Pod, ...] = field(default=(), repr=False)
 
     @property
@@ -177,6 +181,10 @@ class Situation:
     #: the start of the open incident, which stays open until the network is healthy, stopped or removed
     onset: Onset | None = None
     last_incident: PastIncident | None = None
+    #: whether a bevel-tui run holds the Lease
+    is_changing: bool = False
+    #: the names of the nodes that got a new pod, and are not yet known to take part
+    starting: tuple[str, ...] = ()
     #: the outages since the dashboard was opened, oldest first
     outages: tuple[Outage, ...] = ()
     #: whether each organization's clients can send transactions

@@ -38,8 +38,6 @@ _LINK_LABELS = {
     "chaincode": "no chaincode",
     "requests": "requests fail",
 }
-#: the label for a node that still responds, although a cause lies in it
-FAULTY = "faulty"
 _UNKNOWN = NodeCondition("unknown", "unknown")
 
 
@@ -197,8 +195,9 @@ def _blame_node(node: MarkedNode, cause: MarkedCause) -> MarkedNode:
     root = cause.location.finding
     condition = node.condition
     if condition.is_working:
-        words = FAULTY if cause.mark == CAUSE else "suspected"
+        words = "faulty" if cause.mark == CAUSE else "suspected"
         condition = NodeCondition("", "stalled" if root.code in list_codes("network-wide") else words)
     has_failed = cause.mark == CAUSE or condition.state == "failed"
     condition = condition._replace(state="failed" if has_failed else "warning")
-    return replace(node, condition=condition, cause=root, is_cause=True)
+    is_latent = node.condition.is_working and root.code not in list_codes("network-wide")
+    return replace(node, condition=condition, cause=root, is_cause=True, is_latent=is_latent)

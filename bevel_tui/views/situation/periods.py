@@ -11,12 +11,13 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.health.channel_answers import list_spared_channels
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.views.situation.model import MarkedNode, Onset, Outage, Situation
 
 #: the time between two observations counts as observed if they are at most this many seconds apart
-_LONGEST_GAP = 60.0
+LONGEST_GAP = 60.0
 #: a smaller difference between clocks, in seconds, is noise that would make the times jump
 _SKEW_ERROR = 2.0
 
@@ -45,30 +46,39 @@ def find_failure_time(snapshot: Snapshot, nodes: Sequence[MarkedNode]) -> float 
     return max(times, default=None)
 
 
+def find_height(health: Health) -> int | None:
+    """Return the highest block that any node reports."""
+    return max((one.height for state in health.nodes for one in state.figures if one.height), default=None)
+
+
 def add_periods(current: Situation, previous: Situation | None, snapshot: Snapshot, network: NetworkFacts) -> Situation:
     """Return `current` with the incident and the outages that continue from `previous`, or begin now."""
     previous = previous or current
     state = current.state
     now = current.taken
-    is_working = state.name == "running" or evaluate_health(snapshot, network).answer == "yes"
+    health = evaluate_health(snapshot, network)
+    is_working = state.name == "running" or (health.answer == "yes" and state.name not in ("unknown", "deploying"))
     outages = list(previous.outages)
     outage = previous.open_outage
-    is_unbroken = outage is not None and now - outage.last_seen <= _LONGEST_GAP
+    is_unbroken = outage is not None and now - outage.last_seen <= LONGEST_GAP
     if outage and (is_working or not state.has_nodes):
         last_seen = now if is_unbroken and previous.state.name == "down" else outage.last_seen
         outages[-1] = outage._replace(last_seen=last_seen, end=now)
     elif outage and is_unbroken and state.name == "down":
-        spared = outage.spared & list_spared_channels(evaluate_health(snapshot, network))
+        spared = outage.spared & list_spared_channels(health)
         outages[-1] = outage._replace(last_seen=now, spared=spared)
     elif state.name == "down":
         if outage:  # the ledger may have worked in between
             outages[-1] = outage._replace(end=outage.last_seen)
         outages.append(_open_outage(current, previous, snapshot, network))
+    shape = read_shape(network.document)
+    if state.name == "down" and health.is_consensus_down and shape and shape.metrics and shape.metrics.block_period:
+        outages[-1] = outages[-1]._replace(height=find_height(health) or outages[-1].height)
     onset = previous.onset if state.has_nodes and state.name != "running" else None
     if onset is None and state.name in ("down", "degraded"):
         failed_at = find_failure_time(snapshot, [node for node in current.nodes if node.condition.state == "failed"])
         start = outages[-1].start if state.name == "down" else max(failed_at or now, previous.healthy_at)
-        onset = Onset(start, start - previous.healthy_at <= _LONGEST_GAP)
+        onset = Onset(start, start - previous.healthy_at <= LONGEST_GAP)
     # Before the first checks have finished, an old fault may merely not have been found yet.
     is_checked = bool(snapshot.checks)
     return replace(
@@ -95,5 +105,5 @@ def _open_outage(current: Situation, previous: Situation, snapshot: Snapshot, ne
     if health.is_consensus_down and block_times and shape and shape.metrics and shape.metrics.block_period:
         starts.append(max(block_times) + shape.metrics.longest_pause)
     start = max([min(starts), *(outage.end or outage.last_seen for outage in previous.outages[-1:])])
-    is_start_known = start - previous.worked_at <= _LONGEST_GAP
+    is_start_known = start - previous.worked_at <= LONGEST_GAP
     return Outage(start, current.taken, is_start_known=is_start_known, spared=list_spared_channels(health))

@@ -17,8 +17,10 @@ from bevel_tui.views.state_labels import CAUSE
 def mark_places(snapshot: Snapshot, causes: Sequence[MarkedCause], nodes: Sequence[MarkedNode]) -> dict[MapPlace, str]:
     """Return the marks of the causes that no node carries. A gateway is ok if it accepted every test connection."""
     marks: list[tuple[MapPlace, str]] = []
+    # The checks of a cluster that has stopped responding are from before that.
+    readable = {cluster.cluster for cluster in snapshot.clusters if cluster.access.state == "ok"}
     for check in snapshot.checks:
-        if check.id == "tcp-connect" and check.status in ("ok", "failed"):
+        if check.id == "tcp-connect" and check.status in ("ok", "failed") and check.cluster in readable:
             marks.append((MapPlace("gateway", check.cluster), "ok" if check.status == "ok" else AFFECTED))
     carried = [node.cause for node in nodes if node.is_cause or node.condition.is_working]
     for location, mark in causes:
