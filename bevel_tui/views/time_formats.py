@@ -55,7 +55,7 @@ def format_age(now: float, when: float | None) -> str:
 
 def format_period(seconds: float, *, is_exact: bool = True) -> str:
     """Format how long something has lasted, such as ``41 s``, ``3 days`` or ``at least 2 min 10 s``."""
-    text = f"{max(0, int(seconds))} s" if seconds < 60 else duration(seconds)
+    text = f"{max(1, int(seconds))} s" if seconds < 60 else duration(seconds)
     if seconds >= 2 * 86400:
         text = plural(int(seconds // 86400), "day")
     return text if is_exact else f"at least {text}"

@@ -125,3 +125,8 @@ def test_the_side_of_a_partition_that_has_the_quorum_keeps_working():
     assert marks == {("east", "ok"), ("west", "ok"), ("north", "affected")}
     assert situation.places == {("cluster", "north", ""): "failed"}
     assert situation.quorums[0].count_members("yes") == 4
+
+
+def test_an_endorser_that_no_request_reaches_does_not_count():
+    situation = check_agreement(load(next(path for path in STORED if path.name == "fabric-blocked-port.json.gz")))
+    assert {dict(meter.members)["carrier"] for meter in situation.quorums if meter.role == "endorser"} == {"no"}

@@ -14,7 +14,11 @@ def list_meters(health: Health) -> tuple[QuorumMeter, ...]:
     scopes: dict[QuorumMeter, list[str]] = {}
     for counted in health.quorums:
         service = counted.service
-        count = replace(counted, working=counted.working - _list_unjoined(health, counted))
+        lost = _list_unreachable(health) if service.kind == "endorsement" else set()
+        working = counted.working - lost - _list_unjoined(health, counted)
+        count = replace(counted, working=working, possible=counted.possible - lost)
+        if lost and not (service.with_partners or service.quorum).is_met(count.possible):
+            count = replace(count, answer="no")
         members = [_count_member(part, count) for part in service.quorum.parts]
         for voter in service.unknown_voters:
             members.append((voter, "unknown"))
@@ -28,6 +32,12 @@ def list_meters(health: Health) -> tuple[QuorumMeter, ...]:
             names = scopes.setdefault(QuorumMeter(title, role, (), tuple(members), needed, count.answer), [])
             names += filter(None, [service.contract or service.channel])
     return tuple(meter._replace(scopes=tuple(dict.fromkeys(names))) for meter, names in scopes.items())
+
+
+def _list_unreachable(health: Health) -> set[LedgerNode]:
+    """Return the nodes that run during an outage, but that no request reaches."""
+    links = health.broken_links if health.answer == "no" else ()
+    return {link.state.node for link in links if link.host and not (link.is_unconfirmed or link.may_be_local)}
 
 
 def _list_unjoined(health: Health, count: QuorumCount) -> set[LedgerNode]:
