@@ -27,6 +27,12 @@ def list_deploy_refusals(snapshot: Snapshot, network: str | None) -> list[CheckR
     return [result for result in results if result.facts.get("network") == network]
 
 
+def has_unlifted_refusal(snapshot: Snapshot, network: str) -> bool:
+    """Return whether the latest reading found a refusal, even if a run has outdated that reading since."""
+    results = (one for one in snapshot.checks if one.id == REFUSAL_CHECK and one.facts.get("network") == network)
+    return any(result.status in ("failed", "skipped") for result in results)
+
+
 def explain_refusal(refusal: CheckResult) -> str:
     """Return why a deployment is refused, and what to do about it."""
     return f"{refusal.summary}, so bevel-tui refuses to deploy. {refusal.remedy or ''}".rstrip()

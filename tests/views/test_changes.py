@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.kubernetes.changed_objects import CREATED
 from bevel_tui.records.release_revision import read_modified_time
@@ -227,3 +229,13 @@ def test_starting_nodes_are_a_recovery_until_they_respond_or_take_too_long():
     assert (watch.situation.state.name, watch.situation.starting) == ("degraded", ("maker/orderer3",))
     watch.play(replace_orderers(is_ready=True, answering=["orderer2", "orderer3"]))
     assert watch.situation.state.name == "running"
+
+
+def test_a_refusal_that_a_run_has_outdated_keeps_the_incident_open():
+    name = "besu-two-clusters"
+    outdated = CheckResult(
+        id=REFUSAL_CHECK, cluster="east", target=name, status="skipped", summary="", facts={"network": name}
+    )
+    watch = WatchedHistory(image_gone(), replace(healthy(), checks=(*healthy().checks, outdated)))
+    assert watch.situation.state.name == "degraded"
+    assert watch.play(healthy()) == [("ok", "The incident is resolved: the network is healthy.")]

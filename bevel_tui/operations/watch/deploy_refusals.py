@@ -9,7 +9,7 @@ import asyncio
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.diagnose import find_problems
-from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK, list_deploy_refusals
+from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK, has_unlifted_refusal
 from bevel_tui.diagnosis.relations.network_presence import is_run_active
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.propose import check_state
@@ -33,7 +33,7 @@ async def follow_deploy_refusals(watching: CheckedClusters) -> None:
             has_new_findings = bool(finding_ids - checked_ids.pop(network.name, set()))
             if is_run_active(snapshot, network.name):
                 continue
-            if has_new_findings or list_deploy_refusals(snapshot, network.name):
+            if has_new_findings or has_unlifted_refusal(snapshot, network.name):
                 began = watching.checks.begin()
                 results = await read_deploy_refusals(watching, network, _TIMEOUT_SECONDS)
                 if any(result.status == "skipped" for result in results):

@@ -47,7 +47,7 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
     health = evaluate_health(snapshot, network)
     starting = list_starting_nodes(snapshot, previous) if previous else []
     if previous:
-        state = demand_proof(state, health, previous, starting)
+        state = demand_proof(state, snapshot, previous, starting)
         diagnosis = demote_symptoms(snapshot, diagnosis, previous) if starting else diagnosis
     causes = list(mark_causes(snapshot, diagnosis, network, state))
     nodes = tuple(mark_nodes(snapshot, diagnosis, network, causes))

@@ -11,7 +11,8 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.diagnosis.health.model import Health, join_node_names
+from bevel_tui.diagnosis.health.model import join_node_names
+from bevel_tui.diagnosis.refused_deployments import has_unlifted_refusal
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.relations.rollouts import STARTING
 from bevel_tui.diagnosis.rules.outages import OUTAGE, ROUNDS
@@ -60,9 +61,10 @@ def _has_new_pod(snapshot: Snapshot, state: NodeState, earliest: float) -> bool:
 
 
 def demand_proof(
-    state: NetworkState, health: Health, previous: Situation, starting: Sequence[NodeState]
+    state: NetworkState, snapshot: Snapshot, previous: Situation, starting: Sequence[NodeState]
 ) -> NetworkState:
-    """Return `state`, unless it would end an outage without a new block, or an incident with unconfirmed nodes."""
+    """Return `state`, unless it would end an outage without a new block, or an incident with something unconfirmed."""
+    health = evaluate_health(snapshot, snapshot.networks[0])
     outage = previous.open_outage
     has_same_block = outage is not None and outage.height is not None and outage.height == find_height(health)
     if state.is_about_ledger and health.answer == "yes" and has_same_block:
@@ -70,6 +72,9 @@ def demand_proof(
     if state.name == "running" and previous.onset and starting:
         clause = f"{join_node_names(starting)} {'is' if len(starting) == 1 else 'are'} still starting"
         return NetworkState("degraded", f"{state.sentence}, but {clause}", verdict=state.sentence)
+    if state.name == "running" and previous.onset and has_unlifted_refusal(snapshot, previous.network):
+        sentence = f"{state.sentence}, but its keys and volumes have not been checked again yet"
+        return NetworkState("degraded", sentence, verdict=state.sentence)
     return state
 
 
