@@ -19,6 +19,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
 from textual.app import App
 from textual.dom import DOMNode
+from textual.worker import WorkType
 
 from bevel_tui.ui.widgets.header import Header
 
@@ -108,7 +109,7 @@ def start_activity(
     workers = (worker for worker in app.workers if worker.node is node and worker.group == group)
     running = next((worker for worker in workers if not (worker.is_finished or worker.is_cancelled)), None)
     if running is None or restarts:
-        node.run_worker(run, name=label, description=label, group=group, exclusive=True)
+        node.run_worker(cast("WorkType[None]", run), name=label, description=label, group=group, exclusive=True)
     else:
         app.notify(f"{running.name}…", title="Already in progress", timeout=2)
 

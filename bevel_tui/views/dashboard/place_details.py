@@ -44,9 +44,9 @@ def draw_place(rows: dict[DrawingPart, PlaceRow], selected: DrawingPart, canvas:
     picture = RenderedDrawing([canvas.fit((titles, "dim"))], {})
     for number, part in enumerate(parts[top : top + room], start=1):
         name = canvas.column(_format_name(part), width)
-        label = ("> ", (name, "match")) if part == selected else ("  ", (name, ""))
+        lead = ("> ", (name, "match")) if part == selected else ("  ", (name, ""))
         picture.places[part] = (range(number, number + 1), range(canvas.width))
-        picture.lines.append(canvas.fit(*label, "  ", *_draw_figures(rows[part], canvas)))
+        picture.lines.append(canvas.fit(*lead, "  ", *_draw_figures(rows[part], canvas)))
     more = f" {len(parts) - room} more ──" if len(parts) > room else ""
     picture.lines.extend([((more.rjust(canvas.width, "─"), "dim"),), *facts])
     return picture
