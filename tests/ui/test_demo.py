@@ -63,6 +63,6 @@ async def test_leaving_the_path_and_skipping_the_repair_ends_healthy():
             ("ctrl+t y ctrl+n", "Demo 3/5"),  # the firewall is removed while the links are being tested
         )
         while app.guide.step < 5:
-            await app.action_next()
+            app.action_next()
             await asyncio.sleep(1)
         await follow(user, ("w", "Demo 5/5", "✓ HEALTHY", "6/6 nodes"))
