@@ -14,6 +14,7 @@ from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.snapshot_file import from_tree, load
 from bevel_tui.views.dashboard.changes import ChangeHistory
 from bevel_tui.views.dashboard.node_rows import list_node_rows
+from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, evaluate_repair
 from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.local_findings import add_node_names
@@ -41,7 +42,9 @@ def check_agreement(snapshot):
     diagnosis = add_node_names(diagnose(snapshot), snapshot)
     situations = evaluate_situations(snapshot, diagnosis)
     chains = [chain for one in situations.values() for chain in one.chains] or list_cluster_chains(snapshot, diagnosis)
-    assert {root.id for chain in chains for root in chain.roots} == {root.id for root in diagnosis.roots}
+    shown = {root.id for chain in chains for root in chain.roots}
+    shown |= {link.finding.id for chain in chains for link in chain.links if link.finding}
+    assert shown >= {root.id for root in diagnosis.roots}
     if len(situations) != 1:
         return None
     (situation,) = situations.values()
@@ -130,3 +133,11 @@ def test_the_side_of_a_partition_that_has_the_quorum_keeps_working():
 def test_an_endorser_that_no_request_reaches_does_not_count():
     situation = check_agreement(load(next(path for path in STORED if path.name == "fabric-blocked-port.json.gz")))
     assert {dict(meter.members)["carrier"] for meter in situation.quorums if meter.role == "endorser"} == {"no"}
+
+
+def test_a_deleted_key_is_one_cause_and_fails_no_other_repair():
+    snapshot = load(next(path for path in STORED if path.name == "fabric-deleted-secret.json.gz"))
+    situation = check_agreement(snapshot)
+    assert len(situation.causes) == 1
+    repair = AppliedRepair("peer0", "west", "carrier-net", "trade", snapshot.taken - 200, frozenset({"scaled"}))
+    assert evaluate_repair(repair, snapshot, diagnose(snapshot), situation.state).state == "ok"

@@ -18,6 +18,7 @@ from textual.widgets import Input
 
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.dashboard import jump_targets
 from bevel_tui.ui.dashboard.action_dialog import confirm_fixes, find_managed_verb, list_common_fixes, offer_actions
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, subject_of
@@ -103,6 +104,8 @@ class DashboardScreen(NetworkScreen):
         self._footer_state: object = None
         self._notes: list[Line] = []
         self._incidents: Set[object] = set()
+        self._cause_codes: dict[str, set[str]] = {}
+        self._moving_chains: set[tuple[str, int]] = set()
         self._busy_until = 0.0
 
     def body(self) -> ComposeResult:
@@ -128,6 +131,19 @@ class DashboardScreen(NetworkScreen):
         if self.is_current and any(situation.onset for situation in self.source.situations.values()):
             self._draw_headlines()
             self._select_tab()
+            self._confirm_recoveries()
+
+    def _confirm_recoveries(self) -> None:
+        """Query the nodes once when the pulse sees a stopped chain move, instead of waiting for the next round."""
+        watch = self.source.watch
+        resumed = self.source.list_resumed_chains()
+        for network, _ in resumed - self._moving_chains:
+            self.query_one(IncidentTab).draw()
+            if watch is not None:
+                start_activity(
+                    self.app, "Confirming the recovery", partial(watch.probe, network), group=f"recovery {network}"
+                )
+        self._moving_chains = resumed
 
     # ------------------------------------------------------------ drawing
 
@@ -144,10 +160,15 @@ class DashboardScreen(NetworkScreen):
             self.refresh_bindings()
 
     def _select_tab(self) -> None:
-        """Open the Incident tab for a new incident or outage, as soon as the user is not busy elsewhere."""
+        """Open the Incident tab for a new incident, outage or kind of cause, as soon as the user is not busy elsewhere."""
         situations = self.source.situations.values()
         incidents = {(one.network, "incident") for one in situations if one.onset}
         incidents |= {(one.network, "outage") for one in situations if one.open_outage}
+        for one in situations:
+            # A cause that comes and goes within an incident only opens the page once.
+            codes = self._cause_codes.get(one.network, set()) | {chain.fix.code for chain in one.causes if chain.roots}
+            self._cause_codes[one.network] = codes if one.onset else set()
+            incidents |= {(one.network, code) for code in self._cause_codes[one.network]}
         if incidents - self._incidents:
             self._tabs.forget_choice()
             self.query_one(IncidentTab).select_first_cause()

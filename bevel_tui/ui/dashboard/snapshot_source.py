@@ -24,6 +24,7 @@ from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.model import Network
 from bevel_tui.network.open_items import list_open_items
 from bevel_tui.records.actions import Action, ActionDone, Subject
+from bevel_tui.records.chain_reading import ChainKey
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
@@ -229,6 +230,17 @@ class SnapshotSource:
     def is_repair_running(self) -> bool:
         """Whether this dashboard, or anybody's run, is changing a network that has an incident."""
         return self._is_acting or any(one.onset and one.is_changing for one in self.situations.values())
+
+    def list_resumed_chains(self) -> set[tuple[str, int]]:
+        """Return the network and last block of each chain that counts as stopped, although the pulse has a newer block."""
+        resumed = set()
+        for name, situation in self.situations.items():
+            height = situation.open_outage.height if situation.open_outage else None
+            reading = self.pulse.get_history(ChainKey(name, "")).latest
+            is_stopped = any(meter.answer == "no" and not meter.is_short for meter in situation.quorums)
+            if is_stopped and height and reading and reading.height > height:
+                resumed.add((name, height))
+        return resumed
 
     def is_being_repaired(self, finding: Finding) -> bool:
         """Return whether a repair of this finding was applied, and its outcome is still open."""

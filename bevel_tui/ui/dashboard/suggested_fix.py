@@ -51,6 +51,11 @@ def suggest_key(
     """
     if source.is_repair_running or any(map(source.is_being_repaired, group)):
         return replace(fix, remedy="A repair or another bevel-tui run is under way.", command="", effect=""), []
+    resumed = {("Ledger", network) for network, _ in source.list_resumed_chains()}
+    if any((finding.kind, finding.name) in resumed for finding in group):
+        return replace(
+            fix, remedy="New blocks are arriving. Wait for the nodes to confirm the recovery.", command="", effect=""
+        ), []
     action, label = _suggest_action(source, group) if group else ("", "")
     key = get_key(widget, action) if label else ""
     if not key:

@@ -16,6 +16,7 @@ from bevel_tui.records.actions import Subject
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.network_state import NetworkState
+from bevel_tui.views.situation.causes import BLOCKED, LOST_KEY
 from bevel_tui.views.state_labels import Line, clean, glyph
 from bevel_tui.views.text_width import Canvas
 
@@ -103,7 +104,9 @@ def _find_remaining_problem(repair: AppliedRepair, diagnosis: Diagnosis) -> Find
     """Return a finding that the repair should have fixed, or an error that has appeared in its place."""
     for finding in diagnosis.findings:
         is_nearby = finding.cluster == repair.cluster and repair.namespace in (None, finding.namespace)
-        is_new_cause = finding.caused_by is None and finding.id not in repair.unrelated
+        # No repair deletes a key, and its loss can take a minute to be noticed.
+        is_lost_key = finding.code in (LOST_KEY, BLOCKED)
+        is_new_cause = finding.caused_by is None and not is_lost_key and finding.id not in repair.unrelated
         if finding.id in repair.targets or (is_nearby and is_new_cause and finding.severity == "error"):
             return finding
     return None

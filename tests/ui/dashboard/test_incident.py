@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.snapshot_file import load
 from bevel_tui.ui.dashboard.incident_tab import IncidentTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
@@ -32,6 +33,9 @@ async def test_a_new_incident_opens_the_page_once_the_user_is_idle():
         source.clock = lambda: T0 + 60
         await drawn(pilot, source, 2)
         assert tabs.current == "nodes"
+        played.queue.put_nowait(cluster_dead(image_gone()))
+        await drawn(pilot, source, 3)
+        assert tabs.current == "findings"
 
 
 async def test_an_outage_takes_the_cursor_and_a_recovery_leaves_a_busy_user_on_the_page():
@@ -103,3 +107,16 @@ async def test_the_story_and_fix_of_every_real_fault_fit_a_small_terminal():
             if story.line_count - folded > story.size.height:
                 hidden.append(f"{path.name}\n{picture(pilot.app)}")
     assert not hidden, "\n".join(hidden)
+
+
+async def test_a_new_block_during_an_outage_withdraws_the_fix_and_queries_the_nodes_once():
+    played = Played(load(REAL / "besu-grown-rounds.json.gz"))
+    async with dashboard(played, (80, 24)) as (pilot, source):
+        (situation,) = source.situations.values()
+        for more in (1, 2):
+            source.pulse.add_reading(
+                ChainReading(ChainKey(situation.network, ""), T0, "pod", situation.open_outage.height + more)
+            )
+            await drawn(pilot, source, 1)
+        assert played.probed == [situation.network]
+        assert "New blocks are arriving" in picture(pilot.app) and "Redeploy" not in picture(pilot.app)
