@@ -9,8 +9,9 @@ network, and a deployment on the screen to new clusters. Screens run on a pseudo
 The figure for bevel-tui is the kernel's high-water mark (VmHWM). The figures for its child processes, which run Helm, are
 the largest of ten samples a second. Their sum is the proportional set size, which counts a shared page once.
 
-The dashboard runs without traffic and then with the sample client. Its CPU time and its API requests are counted for one
-minute, after it has started. Drawing (aim: below 5 % of a core) is what it uses more than its data source without a screen.
+The dashboard's CPU time and API requests are counted for one minute, after it has started. `timed_dashboard.py` measures
+the part that is drawing (aim: below 5 % of a core). Requests are compared without and with the sample client. These two runs
+do not repeat the reachability checks, because either one or two rounds of them would fall into the minute.
 """
 
 from __future__ import annotations
@@ -37,10 +38,7 @@ from typing import Any
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.kube.contexts import read
-from bevel_tui.garbage_collection import collect_garbage_sooner, reduce_garbage_collection
 from bevel_tui.sandbox.practice import start_client
-from bevel_tui.tasks import run_tasks
-from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 
 CLUSTERS = 8
 AIM_MB = 200
@@ -48,7 +46,7 @@ AIM_MB = 200
 SPEED = 20
 SAMPLE_SECONDS = 0.1
 #: the dashboard checks reachability every 30 s, so together these cover three rounds
-START_SECONDS = 15
+START_SECONDS = 30
 COUNTED_SECONDS = 60
 TIMEOUT_SECONDS = 1200
 #: lines and columns
@@ -144,7 +142,12 @@ def start_clusters(folder: Path, platform: str) -> Iterator[dict[str, str]]:
             sandbox.send_signal(signal.SIGINT)
 
 
-def measure_command(arguments: list[str], environment: dict[str, str], is_done: Callable[[int], bool]) -> Peaks:
+def measure_command(
+    arguments: list[str],
+    environment: dict[str, str],
+    is_done: Callable[[int], bool],
+    program: tuple[str, ...] = PROGRAM,
+) -> Peaks:
     """Run bevel-tui on a pseudo-terminal until it exits. Press Ctrl+Q when `is_done(pid)`. Exits if the command fails."""
     controller, terminal = pty.openpty()
     termios.tcsetwinsize(terminal, TERMINAL_SIZE)
@@ -152,7 +155,7 @@ def measure_command(arguments: list[str], environment: dict[str, str], is_done: 
     last_output = b""
     deadline = time.monotonic() + TIMEOUT_SECONDS
     process = subprocess.Popen(
-        [*PROGRAM, *arguments], env=environment, stdin=terminal, stdout=terminal, stderr=terminal
+        [*program, *arguments], env=environment, stdin=terminal, stdout=terminal, stderr=terminal
     )
     try:
         while process.poll() is None and time.monotonic() < deadline:
@@ -206,56 +209,36 @@ async def count_requests(kubeconfig: str) -> Counter[str]:
     return total
 
 
-def measure_dashboard(title: str, preset: str, environment: dict[str, str]) -> float:
-    """Print the dashboard's memory, CPU usage and requests, and return its share of a core."""
+def measure_dashboard(title: str, preset: str, environment: dict[str, str], *options: str) -> None:
+    """Print the dashboard's memory, CPU usage and requests."""
     deadlines = [time.monotonic() + START_SECONDS, time.monotonic() + START_SECONDS + COUNTED_SECONDS]
+    drawing_log = Path(preset).with_name("drawing.log")
     cpu_seconds = []
+    drawing_seconds = []
     requests = []
 
     def is_done(pid: int) -> bool:
         if deadlines and time.monotonic() > deadlines[0]:
             del deadlines[0]
             cpu_seconds.append(read_cpu_seconds(pid))
+            drawing_seconds.append(float(drawing_log.read_text().split()[-1]))
             requests.append(asyncio.run(count_requests(environment["KUBECONFIG"])))
         return not deadlines
 
-    print_peaks(title, measure_command(["dashboard", "--preset", preset], environment, is_done))
-    share = (cpu_seconds[1] - cpu_seconds[0]) / COUNTED_SECONDS
+    program = (sys.executable, str(Path(__file__).with_name("timed_dashboard.py")), str(drawing_log))
+    print_peaks(title, measure_command(["dashboard", "--preset", preset, *options], environment, is_done, program))
+    total, drawing = ((last - first) / COUNTED_SECONDS for first, last in (cpu_seconds, drawing_seconds))
     sent = requests[1] - requests[0]
-    print(f"{'':20} {share:.1%} of a core; {sent.total()} requests, mostly {sent.most_common(5)}", flush=True)
-    return share
-
-
-async def measure_source(preset: str, kubeconfig: str) -> float:
-    """Return the share of a core that watching, checking, diagnosing and sampling take without a screen."""
-    reduce_garbage_collection()
-    collect_garbage_sooner()
-    watch = api.watch([api.load(preset)], kubeconfig=kubeconfig, probe=30.0)
-    source = SnapshotSource(watch, kubeconfig=kubeconfig, preset=preset, clock=time.time)
-    counted_from = time.monotonic() + START_SECONDS
-    async with run_tasks(source.run()), asyncio.timeout(TIMEOUT_SECONDS):
-        while source.snapshot is None:
-            await asyncio.sleep(SAMPLE_SECONDS)
-        async with run_tasks(source.pulse.run(watch)):
-            await asyncio.sleep(counted_from - time.monotonic())
-            began = time.process_time()
-            await asyncio.sleep(COUNTED_SECONDS)
-            share = (time.process_time() - began) / COUNTED_SECONDS
-    for chain in source.pulse.chains:
-        history = source.pulse.get_history(chain)
-        (rate,) = history.list_rates("transactions", time.time() - COUNTED_SECONDS, COUNTED_SECONDS, 1)
-        print(f"{'without a screen':20} {share:.1%} of a core, at {rate or 0:.1f} transactions a second")
-    return share
+    print(f"{'':20} {total:.1%} of a core, {drawing:.1%} for drawing (aim 5%); load average {os.getloadavg()[0]:.1f}")
+    print(f"{'':20} {sent.total()} requests, mostly {sent.most_common(4)}", flush=True)
 
 
 def measure_dashboards(preset: str, environment: dict[str, str]) -> None:
     """Print the figures for the dashboard of a deployed network."""
-    kubeconfig = environment["KUBECONFIG"]
-    measure_dashboard("dashboard, idle", preset, environment)
-    asyncio.run(start_client(api.load(preset), kubeconfig))
-    share = measure_dashboard("dashboard, traffic", preset, environment)
-    share -= asyncio.run(measure_source(preset, kubeconfig))
-    print(f"{'drawing':20} {share:.1%} of a core (aim 5%); load average {os.getloadavg()[1]:.1f}")
+    measure_dashboard("no checks, idle", preset, environment, "--probe", "1h")
+    asyncio.run(start_client(api.load(preset), environment["KUBECONFIG"]))
+    measure_dashboard("no checks, traffic", preset, environment, "--probe", "1h")
+    measure_dashboard("dashboard, traffic", preset, environment)
 
 
 def main() -> None:
