@@ -9,6 +9,7 @@ import pytest
 
 from bevel_tui.diagnosis.health.channel_answers import is_channel_working, list_spared_channels
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.model import BrokenLink
 from bevel_tui.operations.watch.pulse_sampler import is_missing_blocks
 from bevel_tui.platforms.fabric.health.node_figures import read_page
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
@@ -125,6 +126,16 @@ def test_an_outage_of_one_channel_leaves_the_other_idle() -> None:
     assert idle.endswith("▁  idle, block 0")
     assert down.endswith("╌  down, block 0")
     assert list(map(strip_styles, draw_pulse(chains, 40, Canvas(80, 1)))) == [down]
+
+
+def test_an_unreachable_peer_spares_the_channels_that_do_not_need_it() -> None:
+    health = evaluate_health(partitioned(), partitioned().networks[0])
+    quorums = [replace(one, answer="yes") for one in health.quorums]
+    ordering = next(one for one in quorums if one.service.kind == "consensus")
+    quorums.append(replace(ordering, service=replace(ordering.service, channel="audit")))
+    peer = next(state for state in health.nodes if state.node.organization == "carrier")
+    health = replace(health, quorums=tuple(quorums), broken_links=(BrokenLink(peer, "service", ""),))
+    assert list_spared_channels(health) == {"audit"}
 
 
 def test_busy_chains_are_preferred_if_not_all_fit() -> None:

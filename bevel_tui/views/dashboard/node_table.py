@@ -23,7 +23,7 @@ from bevel_tui.views.time_formats import format_time_left
 #: the title of the CPU chart, which is read together with the column before it
 _TREND = " "
 #: columns that are added in this order while there is room
-_OPTIONAL_COLUMNS = ("Block", _TREND, "Cluster", "Age", "Peers", "Version", "Kubernetes node")
+_OPTIONAL_COLUMNS = ("Block", _TREND, "Peers", "Cluster", "Age", "Version", "Kubernetes node")
 _NUMBER_COLUMNS = frozenset({"Block", "Peers", "Restarts", "CPU", "Memory", "Cert", "Age"})
 _MISSING = ("-", "dim")
 #: blocks by which nodes that are read a moment apart may differ
@@ -155,7 +155,7 @@ def describe_node(node: NodeVitals, canvas: Canvas) -> list[Line]:
         "Certificate": _describe_certificate(certificate),
         "Usage": "unknown: the metrics API has no sample, or cannot be read" if row.pod and usage is None else "",
         "Pod": f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else "",
-        "Runs on": f"Kubernetes node {row.machine} in {row.organization.place.cluster}" if row.machine else "",
+        "Runs on": f"Kubernetes node {row.machine} of cluster {row.organization.place.cluster}" if row.machine else "",
         "Version": row.version,
     }
     return [*lines, *(canvas.fit((f"{label:<13}", "dim"), text) for label, text in facts.items() if text)]

@@ -207,11 +207,11 @@ def _join_cells(cells: Sequence[Span]) -> list[Span]:
 
 
 def _draw_axis(chain: ChainPulse, axis: _TimeAxis, canvas: Canvas, note: str = "") -> Line:
-    """Label the outages, newest first, and then the ends of the axis, skipping labels that would overlap."""
+    """Label the open outage, the others by length, and then the ends of the axis, unless labels would overlap."""
     width = axis.width
     rates = chain.history.list_rates("transactions", axis.start, axis.step, width)
     labels = []
-    for outage in reversed(chain.own_outages):
+    for outage in sorted(chain.own_outages, key=lambda one: (one.end is not None, one.start - one.last_seen)):
         columns = axis.find_columns(outage.start, chain.find_end(outage))
         while len(columns) > 1 and outage.end is not None and rates[columns[-1]]:
             columns = columns[:-1]  # traffic resumes a few seconds before the health queries confirm it
@@ -231,7 +231,7 @@ def _draw_axis(chain: ChainPulse, axis: _TimeAxis, canvas: Canvas, note: str = "
 def _describe_outage(outage: Outage) -> str:
     if outage.end is None:  # the headline counts the time
         return "down"
-    seconds = _format_seconds(outage.last_seen - outage.start)
+    seconds = _format_seconds(max(1.0, outage.last_seen - outage.start))
     is_exact = outage.is_start_known and outage.last_seen == outage.end
     return f"down {seconds}" if is_exact else f"down at least {seconds}"
 
