@@ -43,18 +43,18 @@ def log_drawing_time(log: TextIO) -> None:
         nonlocal total, logged
         began = time.thread_time()
         run_callback(handle)
-        if IS_COLLECTING not in handle._context:  # type: ignore[attr-defined]
+        if IS_COLLECTING not in handle._context:
             total += time.thread_time() - began
         if total - logged > LOG_STEP_SECONDS:
             logged = total
             print(total, file=log, flush=True)
 
-    asyncio.Handle._run = run_timed  # type: ignore[assignment,method-assign]
+    asyncio.Handle._run = run_timed
 
 
 if __name__ == "__main__":
-    SnapshotSource.run = mark_as_collecting(SnapshotSource.run)  # type: ignore[assignment,method-assign]
-    PulseFeed.run = mark_as_collecting(PulseFeed.run)  # type: ignore[assignment,method-assign]
+    SnapshotSource.run = mark_as_collecting(SnapshotSource.run)
+    PulseFeed.run = mark_as_collecting(PulseFeed.run)
     with Path(sys.argv.pop(1)).open("w") as drawing_log:
         log_drawing_time(drawing_log)
         runpy.run_module("bevel_tui", run_name="__main__")

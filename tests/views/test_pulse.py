@@ -134,7 +134,7 @@ def test_an_unreachable_peer_spares_the_channels_that_do_not_need_it() -> None:
     ordering = next(one for one in quorums if one.service.kind == "consensus")
     quorums.append(replace(ordering, service=replace(ordering.service, channel="audit")))
     peer = next(state for state in health.nodes if state.node.organization == "carrier")
-    health = replace(health, quorums=tuple(quorums), broken_links=(BrokenLink(peer, "service", ""),))
+    health = replace(health, quorums=tuple(quorums), broken_links=(BrokenLink("service", peer, ""),))
     assert list_spared_channels(health) == {"audit"}
 
 

@@ -23,7 +23,7 @@ from bevel_tui.views.time_formats import format_time_left
 #: the title of the CPU chart, which is read together with the column before it
 _TREND = " "
 #: columns that are added in this order while there is room
-_OPTIONAL_COLUMNS = ("Block", _TREND, "Peers", "Cluster", "Age", "Version", "Kubernetes node")
+_OPTIONAL_COLUMNS = ("Block", "Cluster", _TREND, "Peers", "Age", "Version", "Kubernetes node")
 _NUMBER_COLUMNS = frozenset({"Block", "Peers", "Restarts", "CPU", "Memory", "Cert", "Age"})
 _MISSING = ("-", "dim")
 #: blocks by which nodes that are read a moment apart may differ
