@@ -29,7 +29,7 @@ def find_baseline(world: World, component: Component, total: int, channel: str =
     """
     pod = Pod(component.pod)
     runs = world.ledger(_CountedRuns).runs
-    key = (component.site.name, pod.namespace, pod.name, channel)
+    key = (component.site.name, pod.namespace or "", pod.name, channel)
     started = world.ready_since.get(pod.uid)
     earlier = runs.get(key, _CountedRun(started, 0, 0))
     baseline = min(total, earlier.baseline if earlier.started == started else earlier.total)
