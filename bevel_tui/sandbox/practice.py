@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 
-from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.gateways import external_dns
 from bevel_tui.network.model import Network
@@ -19,6 +19,7 @@ from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.gateway_owner import create_gateways
 from bevel_tui.sandbox.process import start
+from bevel_tui.tasks import gather_all
 
 _CLIENT = "sample-client"
 
@@ -59,6 +60,15 @@ async def create_dns_credentials(network: Network, kubeconfig: str) -> None:
             await client.apply({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data})
 
 
+@asynccontextmanager
+async def _connect_first_cluster(network: Network, kubeconfig: str) -> AsyncIterator[KubeClient]:
+    async with await KubeClient.connect(network.clusters[0].context, kubeconfig) as first:
+        try:
+            yield first
+        except ApiError as error:
+            raise first.unusable(error) from error
+
+
 async def start_client(network: Network, kubeconfig: str) -> None:
     """Start a pod in the network's first cluster that keeps writing to the ledger.
 
@@ -66,7 +76,7 @@ async def start_client(network: Network, kubeconfig: str) -> None:
     """
     metadata = {"name": _CLIENT, "namespace": "default", "labels": {ROLE: f"{network.platform.type}-client"}}
     spec = {"restartPolicy": "Never", "containers": [{"name": _CLIENT, "image": _CLIENT}]}
-    async with await KubeClient.connect(network.clusters[0].context, kubeconfig) as client:
+    async with _connect_first_cluster(network, kubeconfig) as client:
         await client.apply({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
         async for _, pod in client.watch("v1", "Pod", "default", fields=f"metadata.name={_CLIENT}"):
             if any(not status.waiting for status in Pod(pod).all_statuses):
@@ -76,9 +86,9 @@ async def start_client(network: Network, kubeconfig: str) -> None:
 async def follow_client(network: Network, kubeconfig: str) -> AsyncGenerator[ClientReport]:
     """Yield a report for the latest write of the client from `start_client`, and for each later one.
 
-    Raise ApiError if the sandbox stops.
+    Raise BevelError if the sandbox stops.
     """
-    async with await KubeClient.connect(network.clusters[0].context, kubeconfig) as client:
+    async with _connect_first_cluster(network, kubeconfig) as client:
         async for line in client.follow_logs("default", _CLIENT, _CLIENT, tail=1):
             if line.startswith("{"):
                 yield ClientReport.model_validate_json(line)
@@ -113,12 +123,16 @@ def choose_outage(network: Network) -> list[LedgerNode]:
 async def stop_ledger(network: Network, kubeconfig: str) -> None:
     """Scale the nodes of `choose_outage` to zero, as a careless script would. `kubeconfig` must belong to a sandbox."""
     contexts = {cluster.name: cluster.context for cluster in network.clusters}
-    for node in choose_outage(network):
-        async with await KubeClient.connect(contexts[node.cluster], kubeconfig) as client:
+    async with AsyncExitStack() as stack:
+        targets = []
+        for node in choose_outage(network):
+            client = await stack.enter_async_context(await KubeClient.connect(contexts[node.cluster], kubeconfig))
             client.manager = "kubectl"
             for workload in map(KubeObject, await client.list("apps/v1", "StatefulSet", node.namespace)):
                 if workload.annotations.get("meta.helm.sh/release-name") == node.release:
-                    await client.patch(workload.ref, {"spec": {"replicas": 0}})
+                    targets.append((client, workload.ref))
+        # All at once, so that the dashboard does not offer a repair for only some of them.
+        await gather_all(client.patch(ref, {"spec": {"replicas": 0}}) for client, ref in targets)
 
 
 async def break_something(kubeconfig: str, turn: int = 0) -> str:

@@ -15,7 +15,6 @@ from typing import TYPE_CHECKING, ClassVar, Protocol
 from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
-from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.app import BevelApp
@@ -182,7 +181,7 @@ class DemoApp(BevelApp):
                 line.update(text, layout=False)
 
     async def _follow_client(self, network: Network, kubeconfig: str) -> None:
-        with suppress(ApiError, BevelError):  # the sandbox stops if the user chooses other clusters
+        with suppress(BevelError):  # the sandbox stops if the user chooses other clusters
             await self._sandbox.start_client(network, kubeconfig)
             async for report in self._sandbox.follow_client(network, kubeconfig):
                 self.client_report = report
@@ -191,9 +190,10 @@ class DemoApp(BevelApp):
     # ------------------------------------------------------------ Ctrl+N
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Let the wizard handle Ctrl+N before the deployment and after the last step."""
+        """Let the wizard handle Ctrl+N before the deployment and after the last step. Hide it while waiting."""
         if action == "next":
-            return self.guide.move is not None
+            is_waiting = self.guide.move == "show-dashboard" and self.screen in self._list_dashboards()
+            return self.guide.move is not None and not is_waiting
         return super().check_action(action, parameters)
 
     @activity("Preparing the next stage")
@@ -209,12 +209,17 @@ class DemoApp(BevelApp):
             case "cut" | "reconnect":
                 isolated = deployment.network.clusters[-1].context if move == "cut" else "*"
                 await self._sandbox.set_partition(kubeconfig, is_cut=move == "cut", isolated=isolated)
+                self._progress.isolated_cluster = deployment.network.clusters[-1].name
                 self._progress.firewall = "cut" if move == "cut" else "removed"
                 dashboard = await self._show_dashboard(deployment)
                 dashboard.forget_link_tests()
                 dashboard.follow_findings()
             case "stop-node":
-                await self._sandbox.stop_ledger(deployment.network, kubeconfig)
+                self._progress.is_stopping_nodes = True
+                try:
+                    await self._sandbox.stop_ledger(deployment.network, kubeconfig)
+                finally:
+                    self._progress.is_stopping_nodes = False
                 dashboard = await self._show_dashboard(deployment)
                 dashboard.follow_findings()
             case "redeploy":

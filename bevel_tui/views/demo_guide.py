@@ -23,6 +23,8 @@ class DemoProgress:
     firewall: Literal["pending", "cut", "removed"] = "pending"
     #: Set once the dashboard reports the stopped node, because the network still looks healthy until then
     has_stopped_node: bool = False
+    is_stopping_nodes: bool = False
+    isolated_cluster: str = "a cluster"
 
 
 class DemoGuide(NamedTuple):
@@ -44,8 +46,8 @@ DEPLOYING = DemoGuide(2, "Deploying the network to simulated clusters.")
 DEPLOYING_UNSEEN = DemoGuide(2, "The deployment is still running. Press Ctrl+N to return to it.", "show-run")
 UNFINISHED = DemoGuide(2, "The deployment did not finish. Press Ctrl+N to resume it.", "redeploy")
 _CUT_TEXTS = {
-    "degraded": "The ledger survives without that cluster. Ctrl+N reconnects it.",
-    "down": "The ledger has stopped without that cluster. Ctrl+N reconnects it.",
+    "degraded": "The ledger survives without {}. Ctrl+N reconnects it.",
+    "down": "The ledger has stopped without {}. Ctrl+N reconnects it.",
 }
 _WAITING_TEXTS = {
     2: "Watch the network recover.",
@@ -70,7 +72,10 @@ def choose_guide(
     `has_links` means that the network spans several clusters.
     """
     if progress.firewall == "cut" and state is not None:
-        return DemoGuide(3, _CUT_TEXTS.get(state, "A firewall has cut off a cluster. Watch the map."), "reconnect")
+        text = _CUT_TEXTS.get(state, "A firewall has cut off {}. Watch the map.")
+        return DemoGuide(3, text.format(progress.isolated_cluster), "reconnect")
+    if progress.is_stopping_nodes:
+        return DemoGuide(4, "A script is scaling nodes to 0. Watch the client.", "show-dashboard")
     step = _count_steps(progress)
     if has_active_run:
         return DemoGuide(step, "The demo continues when this run has finished.", "show-run")
@@ -82,7 +87,8 @@ def choose_guide(
     if state is None:
         return DemoGuide(step, "Press Ctrl+N to return to the dashboard.", "show-dashboard")
     if state in ("asking", "deploying"):
-        return DemoGuide(step, "Checking the network.", "show-dashboard")
+        is_repairing = state == "deploying" and progress.has_stopped_node
+        return DemoGuide(step, "Repairing the network." if is_repairing else "Checking the network.", "show-dashboard")
     if state in ("stopped", "removed", "absent", "unfinished", "waiting"):
         return DemoGuide(step, "Press Ctrl+N to deploy the network again.", "redeploy")
     if is_node_stopped:

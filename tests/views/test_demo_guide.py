@@ -62,3 +62,8 @@ def test_the_demo_network_survives_the_loss_of_a_cluster():
 )
 def test_the_outage_stops_one_voter_more_than_the_ledger_can_spare(preset, roles):
     assert [node.role for node in choose_outage(api.load(preset))] == roles
+
+
+def test_no_repair_is_suggested_while_nodes_are_still_being_stopped():
+    progress = DemoProgress("removed", True, is_stopping_nodes=True)
+    assert choose_guide(progress, "degraded", is_node_stopped=True).move == "show-dashboard"
