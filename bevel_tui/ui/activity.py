@@ -16,10 +16,11 @@ from contextlib import contextmanager
 from functools import partial, wraps
 from time import monotonic
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast
+from weakref import WeakSet
 
 from textual.app import App
 from textual.dom import DOMNode
-from textual.worker import WorkType
+from textual.worker import Worker, WorkType
 
 from bevel_tui.ui.widgets.header import Header
 
@@ -31,6 +32,8 @@ _FRAMES = "◐◓◑◒"
 _FRAME_SECONDS = 0.25
 #: Seconds after which the elapsed time is shown too
 _SLOW_SECONDS = 3
+#: The workers for which a second request has been declined, so that a held key does not stack notifications
+_ANNOUNCED: WeakSet[Worker[Any]] = WeakSet()
 
 
 class Activities:
@@ -110,7 +113,8 @@ def start_activity(
     running = next((worker for worker in workers if not (worker.is_finished or worker.is_cancelled)), None)
     if running is None or restarts:
         node.run_worker(cast("WorkType[None]", run), name=label, description=label, group=group, exclusive=True)
-    else:
+    elif running not in _ANNOUNCED:
+        _ANNOUNCED.add(running)
         app.notify(f"{running.name}…", title="Already in progress", timeout=2)
 
 

@@ -618,3 +618,12 @@ async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) 
         await settle(pilot)
         await press(pilot, "down", "ctrl+r")
         assert (here(pilot), setup.draft.gateway) == ("review", "ambassador")
+
+
+async def test_the_ledgers_description_follows_the_cursor(monkeypatch, tmp_path) -> None:
+    app, _ = wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
+    async with running(app, (80, 24)) as pilot:
+        await two_clusters(pilot)
+        await press(pilot, "ctrl+n", "down")
+        await settle(pilot)
+        assert "Hyperledger Fabric needs" in app.focused.help_text

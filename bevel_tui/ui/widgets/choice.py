@@ -158,6 +158,9 @@ class ListedChoice(Choice):
         Binding("down", "move(1)", show=False, id="form.down"),
     ]
 
+    class CursorChanged(Message):
+        """Posted when the cursor moves without selecting a value."""
+
     def __init__(
         self,
         choices: Sequence[str],
@@ -173,7 +176,8 @@ class ListedChoice(Choice):
         self._highlighted: str | None = None
 
     @property
-    def _cursor(self) -> str:
+    def cursor(self) -> str:
+        """The value under the cursor."""
         if self._highlighted is not None:
             return self._highlighted
         return self.value if self.value in self.choices else self.choices[0]
@@ -191,7 +195,7 @@ class ListedChoice(Choice):
                 (f"{label.title:<{CHOICE_LABEL_WIDTH - 1}} ", "bold" if is_chosen else ""),
                 (label.help, "$text-muted"),
             )
-            if self.has_focus and choice == self._cursor:
+            if self.has_focus and choice == self.cursor:
                 line = Content.styled(line.plain.ljust(self.size.width), _CURSOR)
             lines.append((choice, line))
         return lines
@@ -201,9 +205,10 @@ class ListedChoice(Choice):
 
     def action_move(self, by: int) -> None:
         """Move the cursor up or down, or move to the adjacent field at either end of the list."""
-        index = self.choices.index(self._cursor) + by
+        index = self.choices.index(self.cursor) + by
         if 0 <= index < len(self.choices):
             self._highlighted = self.choices[index]
+            self.post_message(self.CursorChanged())
             self.screen.scroll_to_widget(self, animate=False)
             self.refresh()
         else:
@@ -230,6 +235,7 @@ class ListedChoice(Choice):
     def on_blur(self) -> None:
         """Move the cursor back to the selected value."""
         self._highlighted = None
+        self.post_message(self.CursorChanged())
 
     def on_click(self, event: events.Click) -> None:
         event.prevent_default()
@@ -239,12 +245,12 @@ class ListedChoice(Choice):
 
     def action_step(self, by: int) -> None:
         """Select the value under the cursor, ignoring the direction."""
-        self._choose_value(self._cursor)
+        self._choose_value(self.cursor)
 
     def action_open(self) -> None:
         """Select the value under the cursor, or accept it if it is already selected."""
-        if self._cursor != self.value:
-            self._choose_value(self._cursor)
+        if self.cursor != self.value:
+            self._choose_value(self.cursor)
         else:
             self.post_message(self.Accepted(self))
 

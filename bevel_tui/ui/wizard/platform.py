@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from textual import on
 from textual.app import ComposeResult
 from textual.content import Content
 from textual.widgets import Static
@@ -77,10 +78,17 @@ class PlatformScreen(StepScreen):
     def show_answers(self) -> None:
         """Describe the selected ledger and show whether its version has been tested."""
         super().show_answers()
-        record = PLATFORMS[self.draft.platform]
         form = self.query_one(Form)
         form.note(("platform", "version"), *describe_version_status(self.draft))
         form.evaluate()
+        self._describe_highlighted()
+
+    @on(ListedChoice.CursorChanged)
+    def _describe_highlighted(self) -> None:
+        if not self.query("#about") or not self.query("#platforms"):  # the screen is closing
+            return
+        name = self._ledgers.cursor
+        record = PLATFORMS[name if name in PLATFORMS else self.draft.platform]
         sentence = record.sentence if self.app.size.height >= 30 else ""  # the list already has a short description
         is_maintained = record.maintenance == "maintained"
         upstream = [] if is_maintained else [("Upstream".ljust(26), record.maintenance)]
