@@ -545,7 +545,9 @@ def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
         elif CONNECTED in drawing.links.values():
             count = len(drawing.clusters) * (len(drawing.clusters) - 1)
             used = list(drawing.links.values()).count(CONNECTED)
-            captions.append(canvas.fit((f"The nodes use {used} of {count} links between clusters (untested)", "dim")))
+            captions.append(
+                canvas.fit((f"The nodes are connected over {used} of {count} links between clusters", "dim"))
+            )
     if drawing.facts:
         captions.append(canvas.fit((" · ".join(drawing.facts), "dim")))
     return [((" " * ((canvas.width - measure(line)) // 2), ""), *line) for line in captions]

@@ -25,7 +25,7 @@ from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.state_labels import CAUSE, strip_styles, style
 from bevel_tui.views.text_width import Canvas
 from tests.diagnosis.fixture_files import FILES, read
-from tests.diagnosis.ledger_snapshots import besu_pages, describe, each, take
+from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, TWO, besu_pages, describe, each, take
 
 STORED = sorted(Path(__file__).parents[1].rglob("*.json.gz"))
 
@@ -78,9 +78,15 @@ def check_page(situation, headline):
     outcomes = {link.state for chain in situation.chains for link in chain.links if link.role == "outcome"}
     if "DOWN" in headline:
         assert outcomes == {"failed"}
+        # Requests can also fail although every quorum holds, which the row of clients then shows.
+        answers = [*(meter.answer for meter in situation.quorums), *situation.clients.values()]
+        assert "no" in answers or not answers
+    stopped = {node.name for node in situation.nodes if node.condition.state == "failed" and not node.has_ready_pod}
+    assert stopped.isdisjoint(name for meter in situation.quorums for name, answer in meter.members if answer == "yes")
     if "DEGRADED" in headline or "UNKNOWN" in headline:
         assert situation.causes
     if "HEALTHY" in headline:
+        assert not (situation.causes or situation.onset or situation.open_outage)
         assert not outcomes and all(node.condition.state != "failed" for node in situation.nodes)
     if "Ledger accepts" in headline:
         assert not any(meter.is_short for meter in situation.quorums)
@@ -141,3 +147,20 @@ def test_a_deleted_key_is_one_cause_and_fails_no_other_repair():
     assert len(situation.causes) == 1
     repair = AppliedRepair("peer0", "west", "carrier-net", "trade", snapshot.taken - 200, frozenset({"scaled"}))
     assert evaluate_repair(repair, snapshot, diagnose(snapshot), situation.state).state == "ok"
+
+
+def test_an_outage_does_not_mark_another_network_in_the_same_clusters():
+    fabric = take(replace(describe(*TWO), name="orders"), HEALTHY, hung=["carrier/peer0"])
+    besu = take(replace(describe(*BESU), name="coin"), besu_pages(each(5, 5), each(3, 3)))
+    clusters = tuple(
+        replace(one, objects={kind: (*own, *other.objects[kind]) for kind, own in one.objects.items()})
+        for one, other in zip(fabric.clusters, besu.clusters, strict=True)
+    )
+    parts = {name: getattr(fabric, name) + getattr(besu, name) for name in ("networks", "ledgers", "answers")}
+    snapshot = replace(fabric, clusters=clusters, **parts)
+    diagnosis = diagnose(snapshot)
+    situations = evaluate_situations(snapshot, diagnosis)
+    assert {name: one.state.name for name, one in situations.items()} == {"orders": "down", "coin": "running"}
+    assert not situations["coin"].has_incident
+    drawing = describe_snapshot(snapshot, overview(snapshot, diagnosis), situations)
+    assert [box.name for one in drawing.clusters for box in one.organizations if box.state == "failed"] == ["carrier"]

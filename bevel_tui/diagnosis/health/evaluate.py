@@ -117,7 +117,7 @@ def _evaluate_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
     works_for_all = health.answer == "yes" and not health.is_split and not health.blocked
     if is_changing and not works_for_all:
         reason = "a bevel-tui run is changing the network"
-        return replace(base, answer="unknown", reason=reason, is_changing=True)
+        return replace(base, answer="unknown", reason=reason, is_changing=True, quorums=health.quorums)
     return name_lost_cluster(snapshot, shape, _note_unqueried_nodes(health))
 
 

@@ -204,7 +204,7 @@ class IncidentTab(Horizontal):
             lines.append((cursor, *line))
 
     def _draw_meters(self, situation: Situation | None, canvas: Canvas, *, is_roomy: bool) -> list[Line]:
-        if situation is None or not situation.state.is_about_ledger:
+        if situation is None or not (situation.state.is_about_ledger or situation.onset):
             return []
         lines = draw_meters(situation, canvas, is_roomy=is_roomy)
         return [canvas.fit((situation.network, "bold")), *lines] if len(self._source.situations) > 1 else lines
@@ -316,6 +316,8 @@ def _explain_no_findings(source: SnapshotSource, menu_key: str) -> list[str]:
         return ["There is nothing left to monitor. To deploy a network, run: bevel-tui deploy --preset FILE"]
     if any(situation.onset for situation in source.situations.values()):
         return ["The incident stays open until the network is seen to be healthy."]
+    if all(state.name == "asking" for state in states):
+        return ["Querying the nodes..."]
     is_known = all(state.name == "running" for state in states)
     text = "No problems found." if is_known else "No problems found in the parts that were checked."
     if source.snapshot.unseen:

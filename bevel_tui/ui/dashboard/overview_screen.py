@@ -225,7 +225,7 @@ class DashboardScreen(NetworkScreen):
     def _draw_notes(self, snapshot: Snapshot) -> list[Line]:
         canvas = Canvas(self.app.size.width - 2)
         lines = []
-        if self.source.repair_outcome is not None:
+        if self.source.repair_outcome is not None and not self.source.is_repair_running:
             lines.append(draw_outcome(self.source.repair_outcome, canvas))
         # An incident has the manual changes in its chain, and the list lags behind a repair.
         elif self.source.has_nodes and not self.source.has_incident:

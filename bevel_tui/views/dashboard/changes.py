@@ -17,7 +17,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.situation.chains import describe_manual_change
 from bevel_tui.views.situation.model import MarkedNode, Situation
-from bevel_tui.views.situation.periods import LONGEST_GAP, convert_time
+from bevel_tui.views.situation.periods import convert_time
 from bevel_tui.views.time_formats import format_period
 
 #: The maximum number of changes to keep
@@ -131,11 +131,7 @@ def _compare_states(current: Situation, previous: Situation | None) -> Iterator[
     was = previous.state.name if previous else "asking"
     if previous and previous.open_outage and not current.open_outage and state.has_nodes:
         outage = current.outages[-1]
-        # Both ends are noticed a few seconds late.
-        is_observed = outage.is_start_known and current.taken - outage.last_seen <= LONGEST_GAP
-        length = ("about " if is_observed else "") + format_period(
-            outage.last_seen - outage.start, is_exact=is_observed
-        )
+        length = format_period(outage.last_seen - outage.start, is_exact=outage.is_exact)
         yield "ok", f"The ledger works again. It was down for {length}."
     is_within_incident = bool(previous and previous.onset and current.onset) and state.name != "down"
     if state.name in (was, "asking") or (is_within_incident and "deploying" in (was, state.name)):

@@ -38,6 +38,11 @@ class Outage(NamedTuple):
     #: the block at which a chain with a steady block period stopped
     height: int | None = None
 
+    @property
+    def is_exact(self) -> bool:
+        """Whether it was observed from start to end. Otherwise, the time up to `last_seen` is its minimum length."""
+        return self.is_start_known and self.last_seen == self.end
+
 
 class Onset(NamedTuple):
     """When an incident began. Unless `is_exact`, its start was not observed, and `time` is the latest possible one."""
@@ -173,7 +178,7 @@ class CausalChain:
 
 @dataclass(frozen=True, slots=True)
 class Situation:
-    """What is known about one network at the time `taken`. Raises ValueError if a healthy network has a cause."""
+    """What is known about one network at the time `taken`. A healthy network has warnings at most."""
 
     network: str
     state: NetworkState
@@ -198,10 +203,6 @@ class Situation:
     #: when the ledger was last seen to work, and the network to be healthy; 0 for never
     worked_at: float = 0.0
     healthy_at: float = 0.0
-
-    def __post_init__(self) -> None:
-        if self.state.name == "running" and (self.causes or self.onset or self.open_outage):
-            raise ValueError(f"network {self.network} cannot be healthy and have an incident")
 
     @property
     def causes(self) -> list[CausalChain]:
