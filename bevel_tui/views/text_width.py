@@ -113,6 +113,8 @@ def wrap(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
 
 def wrap_briefly(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
     """Wrap the spans into at most `canvas.height` lines, and end with an ellipsis if there is more."""
+    if canvas.height == 1:
+        return [canvas.fit(*spans)]
     lines = wrap(canvas, *spans, hang=hang)
     if len(lines) <= canvas.height:
         return lines

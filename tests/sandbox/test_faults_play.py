@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from bevel_tui.views.state_labels import CAUSE
 from tests.marks import repeated
 from tests.sandbox.fault_playback import (
     CLUSTERS,
@@ -88,7 +89,7 @@ async def test_faults_of_names(tmp_path: Path, fault: str, code: str) -> None:
         # a controller that is installed late is no fault yet
         later = tuple(replace(one, now=one.now + 120.0) for one in snapshot.clusters)
         snapshot = replace(snapshot, clusters=later)
-        assert list_marks(draw_snapshot(snapshot), ["failed"]) == [f"{cluster.name} DNS"]
+        assert list_marks(draw_snapshot(snapshot), [CAUSE]) == [f"{cluster.name} DNS"]
         diagnosis = api.diagnose(snapshot)
         errors = [f for f in diagnosis.roots if f.severity == "error"]
         if code == "DNS-NOEXT":

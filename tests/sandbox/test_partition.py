@@ -23,6 +23,7 @@ from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.views.network_state import evaluate_networks
+from bevel_tui.views.state_labels import CAUSE
 from tests.deployed import with_deployed_copy
 from tests.sandbox.health_watch import find_line, wait_for_health, wait_for_roots, watch_healthy_network
 from tests.views.marks import draw_snapshot, list_marks
@@ -52,7 +53,7 @@ async def activate(sandbox, watching, fault):
 
 
 def list_red_marks(watching):
-    return list_marks(draw_snapshot(watching.now()), ["failed"])
+    return list_marks(draw_snapshot(watching.now()), [CAUSE])
 
 
 def list_besu_nodes_on(watching, machine):
@@ -256,7 +257,7 @@ async def test_deploy_restarts_validators_only_if_their_round_timeouts_have_grow
         (root,) = api.diagnose(snapshot).roots
         assert root.code == "LEDGER-ROUNDS"
         # the timeouts of all validators have grown, not only of those that restarted
-        marks = list_marks(draw_snapshot(snapshot), ["failed"])
+        marks = list_marks(draw_snapshot(snapshot), [CAUSE])
         assert marks == [f"supplychain/validator#{number}" for number in range(1, 5)]
         (repair,) = offer_deployment(snapshot, root.cluster, root.namespace, None)
         assert "All validators are restarted together" in repair.effect

@@ -203,7 +203,7 @@ def _describe_outcome(health: Health, situation: Situation) -> Iterator[ChainLin
     evidence = []
     for name, verdict in health.organizations.items():
         reason = f": {verdict.reason}" if verdict.reason else ""
-        evidence.append(f"Clients of {name} {_CLIENT_ANSWERS[verdict.answer]} send transactions{reason}.")
+        evidence.append(f"Clients of {name} {_CLIENT_ANSWERS[situation.clients[name]]} send transactions{reason}.")
     state, sentence = _name_victims(health, situation)
     yield ChainLink("outcome", "outcome", state, sentence, None, tuple(evidence) or (situation.state.text,), time=start)
 
@@ -219,6 +219,9 @@ def _name_victims(health: Health, situation: Situation) -> tuple[str, str]:
     if health.is_joined or health.answer == "no":
         return "failed" if health.answer == "no" else "warning", f"{situation.state.sentence}."
     if health.answer == "yes" and not situation.open_outage:
+        unconfirmed = [name for name, answer in situation.clients.items() if answer == "unknown"]
+        if unconfirmed:
+            return "unknown", f"Clients of {join_names(unconfirmed, most=3)} may be unable to send transactions."
         return "ok", "The ledger still accepts transactions."
     if situation.open_outage:
         return "unknown", "The ledger was down, and has not been seen to recover."

@@ -18,7 +18,7 @@ from bevel_tui.views.situation.meters import list_meters
 from bevel_tui.views.situation.model import CausalChain, ChainLink, PastIncident, Situation
 from bevel_tui.views.situation.node_marks import mark_nodes
 from bevel_tui.views.situation.periods import add_periods
-from bevel_tui.views.situation.place_marks import mark_links, mark_places
+from bevel_tui.views.situation.place_marks import mark_clients, mark_links, mark_places
 from bevel_tui.views.situation.recovery import demand_proof, demote_symptoms, list_starting_nodes, look_behind_run
 
 
@@ -60,7 +60,7 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
         last_incident=previous.last_incident if previous else None,
         is_changing=is_changing,
         starting=tuple(str(one.node) for one in starting),
-        clients={name: verdict.answer for name, verdict in health.organizations.items()},
+        clients=mark_clients(health, places),
         quorums=list_meters(health),
         nodes=nodes,
         places=places,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links
-from bevel_tui.diagnosis.health.model import Direction, Health
+from bevel_tui.diagnosis.health.model import Answer, Direction, Health
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.checks import find_links
 from bevel_tui.views.drawing import AFFECTED, CONNECTED, find_common_end, find_worst
@@ -57,3 +57,16 @@ def mark_links(
     for location, mark in reversed(causes):
         links |= dict.fromkeys(sorted(location.links), mark)
     return links
+
+
+def mark_clients(health: Health, places: Mapping[MapPlace, str]) -> dict[str, Answer]:
+    """Return whether each organization's clients can send transactions.
+
+    Nodes are queried directly, so their response proves nothing for clients behind a faulty gateway or DNS name.
+    """
+    closed = {place.cluster for place, mark in places.items() if place.part in ("gateway", "name") and mark == CAUSE}
+    clients = {name: verdict.answer for name, verdict in health.organizations.items()}
+    for state in health.nodes:
+        if state.cluster in closed and clients.get(state.node.organization) == "yes":
+            clients[state.node.organization] = "unknown"
+    return clients
