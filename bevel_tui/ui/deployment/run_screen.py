@@ -6,6 +6,7 @@ The run itself is a `Session` owned by the application, which this screen polls 
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from datetime import tzinfo
 from functools import partial
 from time import monotonic
@@ -56,6 +57,14 @@ _NEEDS_HELP = (
     "You can copy DNS records in your provider's format. The run continues once they exist."
 )
 _DETAIL_HELP = "Details of the selected row: 1 state, 2 events, 3 logs.\n\nJob logs remain available after Kubernetes deletes the pods."
+
+
+class _RunMap(NetworkMap):
+    """A map that leaves the footer to the keys that control the run."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        replace(binding, show=False) for binding in Binding.make_bindings(NetworkMap.BINDINGS)
+    ]
 
 
 class DeployScreen(BaseScreen):
@@ -149,7 +158,7 @@ class DeployScreen(BaseScreen):
 
     def body(self) -> ComposeResult:
         yield Lines(id="progress", can_focus=False)
-        yield NetworkMap()
+        yield _RunMap()
         with Container(id="panels"):
             yield RunTree()
             with Vertical(id="side"):
