@@ -198,7 +198,7 @@ def _describe_outcome(health: Health, situation: Situation) -> Iterator[ChainLin
     for meter in situation.quorums:
         if meter.answer == "no" and meter.is_short:
             members = tuple(f"{name} {_MEMBER_ANSWERS[answer]}." for name, answer in meter.members)
-            yield ChainLink("quorum", "effect", "failed", _describe_shortage(meter), None, members, time=start)
+            yield ChainLink("shortage", "effect", "failed", _describe_shortage(meter), None, members, time=start)
             break
     evidence = []
     for name, verdict in health.organizations.items():
