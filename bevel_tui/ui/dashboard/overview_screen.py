@@ -35,6 +35,7 @@ from bevel_tui.ui.dashboard.place_panel import PlacePanel
 from bevel_tui.ui.dashboard.pulse_panel import PulsePanel
 from bevel_tui.ui.dashboard.snapshot_source import Retry, SnapshotSource
 from bevel_tui.ui.dashboard.watched_reachability import WatchedReachability
+from bevel_tui.ui.deployment.session import Session, get_host
 from bevel_tui.ui.network_keys import list_verb_keys
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
@@ -222,10 +223,19 @@ class DashboardScreen(NetworkScreen):
         box.styles.height = min(len(lines), height // 3)
         box.show(lines)
 
+    def _find_own_run(self) -> Session | None:
+        """Return this terminal's unfinished run while a network is being changed. After a failure, it waits for the user."""
+        if not any(situation.is_changing for situation in self.source.situations.values()):
+            return None
+        return next((run for run in reversed(get_host(self.app).sessions) if run.running), None)
+
     def _draw_notes(self, snapshot: Snapshot) -> list[Line]:
         canvas = Canvas(self.app.size.width - 2)
         lines = []
-        if self.source.repair_outcome is not None and not self.source.is_repair_running:
+        if self._find_own_run() is not None:
+            key = (f"{self.get_key_label('act')} Show the run", "cyan")
+            lines.append(canvas.fit("Your run has not finished, and may be waiting for you.  ", key))
+        elif self.source.repair_outcome is not None and not self.source.is_repair_running:
             lines.append(draw_outcome(self.source.repair_outcome, canvas))
         # An incident has the manual changes in its chain, and the list lags behind a repair.
         elif self.source.has_nodes and not self.source.has_incident:
@@ -378,6 +388,8 @@ class DashboardScreen(NetworkScreen):
             return super().check_action(action, parameters)
         if not self.is_mounted:
             return False
+        if action == "act" and self._find_own_run() is not None:
+            return True
         if self._tabs.is_showing_place:
             return action == "act" and self.check_action("menu", ())
         target, subject, _ = self._read_selection()
@@ -391,7 +403,10 @@ class DashboardScreen(NetworkScreen):
         row = self.query_one(IncidentTab).selected
         group = row.chain.roots if row and target and self._tabs.current == "findings" else ()
         fixes = list_common_fixes(self.source, group) if group and not find_managed_verb(group[0]) else []
-        if isinstance(target, Finding) and self.source.is_repair_running:
+        run = self._find_own_run()
+        if run is not None:
+            get_host(self.app).show_run(run)
+        elif isinstance(target, Finding) and self.source.is_repair_running:
             self.notify("Wait until the repair or run that is under way has finished.")
         elif len(fixes) > 1:
             confirm_fixes(self, self.source, fixes, group)

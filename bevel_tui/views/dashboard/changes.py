@@ -138,5 +138,5 @@ def _compare_states(current: Situation, previous: Situation | None) -> Iterator[
         return
     if state.name == "running" and previous and previous.onset:
         yield "ok", "The incident is resolved: the network is healthy."
-    elif was != "asking" or current.onset:
+    elif was != "asking" or current.onset or current.is_changing:
         yield state.sign, f"{state.text}."

@@ -1,7 +1,9 @@
 """The incident page: when it opens, what fits on a small terminal, and what its keys may do."""
 
 from dataclasses import replace
+from datetime import UTC, datetime
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -120,3 +122,25 @@ async def test_a_new_block_during_an_outage_withdraws_the_fix_and_queries_the_no
             await drawn(pilot, source, 1)
         assert played.probed == [situation.network]
         assert "New blocks are arriving" in picture(pilot.app) and "Redeploy" not in picture(pilot.app)
+
+
+async def test_the_repair_key_leads_to_an_unfinished_run_of_this_terminal(monkeypatch):
+    east, west = image_gone().clusters
+    renewed = datetime.fromtimestamp(east.now, UTC).isoformat()
+    lease = {
+        "metadata": {"name": "bevel-tui-besu-two-clusters"},
+        "spec": {"holderIdentity": "me", "renewTime": renewed},
+    }
+    played = Played(image_gone())
+    async with dashboard(played, (80, 24)) as (pilot, source):
+        run = SimpleNamespace(running=True)
+        shown = []
+        with monkeypatch.context() as patch:
+            patch.setattr(pilot.app, "sessions", [SimpleNamespace(running=False), run])
+            patch.setattr(pilot.app, "show_run", shown.append)
+            east = replace(east, objects={**east.objects, "Lease": (lease,)})
+            played.queue.put_nowait(replace(image_gone(), clusters=(east, west)))
+            await drawn(pilot, source, 2)
+            assert "a Show the run" in picture(pilot.app)
+            await pilot.press("a")
+        assert shown == [run]
