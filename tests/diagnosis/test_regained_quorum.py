@@ -12,12 +12,13 @@ NETWORK = ("besu", ("bank", "east", 2, 1), ("fund", "west", 2, 1), ("shop", "nor
 @pytest.mark.parametrize(
     ("restarted", "block_age", "expected"),
     [
-        ({"west", "north"}, 20, "unknown"),
-        ({"east", "west", "north"}, 20, "unknown"),
+        ({"west", "north"}, 25, "unknown"),
+        ({"east", "west", "north"}, 25, "unknown"),
         ({"west", "north"}, 2, "yes"),
-        ({"north"}, 20, "yes"),
+        ({"west", "north"}, 11, "yes"),
+        ({"north"}, 25, "yes"),
     ],
-    ids=["old-block", "all-restarted", "new-block", "quorum-kept"],
+    ids=["old-block", "all-restarted", "new-block", "not-late-yet", "quorum-kept"],
 )
 def test_only_a_new_block_confirms_a_regained_quorum(restarted, block_age, expected):
     pages = besu_pages(each(8, 8, 8), each(block_age, block_age, block_age))

@@ -361,7 +361,7 @@ class ServiceEvaluator:
         """
         block_time = self._find_block_time(service)
         period = self._shape.metrics.block_period if self._shape.metrics else 0.0
-        if block_time is None or self._snapshot.taken - block_time <= max(period, LATENESS):
+        if block_time is None or self._snapshot.taken - block_time <= period + LATENESS:
             return []
         restarted = [state for state in self.list_states(service) if state.ready_since > block_time]
         others = self._list_possible(service) - {state.node for state in restarted}
