@@ -203,9 +203,14 @@ class BevelApp(OrderedKeys):
         yield SystemCommand("Screenshot", "Save a screenshot (SVG) in the current folder", self.save_screenshot_here)
         yield SystemCommand("Log in again", "Retry unfinished logins", partial(login_suspend.log_in_again, self))
         yield SystemCommand("Quit", "Exit bevel-tui", self.action_quit)
-        for session in self.sessions:
+        for session in self._list_runs():
+            state = "The run continues in the background" if session.running else "The run has ended"
             show = partial(self.show_run, session)
-            yield SystemCommand(f"Show the {session.title}", "The run continues in the background", show)
+            yield SystemCommand(f"Show the {session.title}", state, show)
+
+    def _list_runs(self) -> list[Session]:
+        """Return the runs, active and newer ones first, because the palette lists only the first of each title."""
+        return sorted(reversed(self.sessions), key=lambda session: not session.running)
 
     def places(self) -> Iterable[PaletteCommand]:
         """Yield the "Go to" entries that are available on every screen: open screens, runs and Quit."""
@@ -213,7 +218,7 @@ class BevelApp(OrderedKeys):
             heading = getattr(screen, "heading", "")
             if heading:
                 yield PaletteCommand(heading, "open screen", partial(close_screens_above, self, screen))
-        for session in self.sessions:
+        for session in self._list_runs():
             yield PaletteCommand(session.title.capitalize(), "run", partial(self.show_run, session))
         yield PaletteCommand("Quit", "q", self.action_quit)
 

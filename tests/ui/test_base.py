@@ -351,3 +351,22 @@ def test_each_key_of_the_deployment_screens_is_documented():
     for kind in (BevelApp, BaseScreen, DeployScreen, ReachScreen, RunTree):
         for binding in kind.BINDINGS:
             assert binding.system or (binding.id and f"`{binding.id}`" in said), (kind.__name__, binding)
+
+
+async def test_the_palette_prefers_a_networks_active_run():
+    async def ended(control, stack):
+        yield RunStarted(time=T0, network="trade", plan="x", platform="besu", clusters=("east",))
+
+    async def active(control, stack):
+        async for event in ended(control, stack):
+            yield event
+        await control.cancel.stopping.wait()
+
+    app = BevelApp(Sample(), clock=lambda: T0)
+    async with running(app, (80, 24)) as pilot:
+        app.sessions += [Session(events, clock=app.clock) for events in (ended, active, ended)]
+        await settle(pilot)
+        commands = app.get_system_commands(app.screen)
+        next(command for command in commands if command.title == "Show the deployment of trade").callback()
+        await settle(pilot)
+        assert app.screen.session is app.sessions[1]
