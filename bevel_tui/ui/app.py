@@ -210,7 +210,7 @@ class BevelApp(OrderedKeys):
 
     def _list_runs(self) -> list[Session]:
         """Return the runs, active and newer ones first, because the palette lists only the first of each title."""
-        return sorted(reversed(self.sessions), key=lambda session: not session.running)
+        return sorted(self.sessions, key=lambda session: session.running)[::-1]
 
     def places(self) -> Iterable[PaletteCommand]:
         """Yield the "Go to" entries that are available on every screen: open screens, runs and Quit."""

@@ -241,6 +241,8 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
 
             await ann.goes_to_network(network.name)
             await app.screen.run_action("manage('close')")
+            await ann.sees("open → closed")
+            await ann.presses("pagedown")
             await ann.sees("bevel-tui close ")
             await ann.presses("c")
             await ann.waits_for_run(1)
