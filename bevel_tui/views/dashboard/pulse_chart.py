@@ -232,8 +232,7 @@ def _describe_outage(outage: Outage) -> str:
     if outage.end is None:  # the headline counts the time
         return "down"
     seconds = _format_seconds(max(1.0, outage.last_seen - outage.start))
-    is_exact = outage.is_start_known and outage.last_seen == outage.end
-    return f"down {seconds}" if is_exact else f"down at least {seconds}"
+    return f"down {seconds}" if outage.is_exact else f"down at least {seconds}"
 
 
 def _describe_traffic(chain: ChainPulse, now: float) -> Span:

@@ -53,11 +53,15 @@ def list_chains(
 ) -> list[CausalChain]:
     """Return a network's causes, followed by its warnings. `situation` must have everything but its chains."""
     marks = {cause.location.finding.id: cause.mark for cause in causes}
+    at_gateways = [cause.location.finding for cause in causes if cause.location.part == "gateway"]
     chains = []
     for roots in group_by_cause(diagnosis.roots):
         root = roots[0]
         mark = marks.get(root.id, CAUSE if root.severity == "error" else root.severity)
         chain = _start_chain(snapshot, diagnosis, roots, "waiting" if is_expected(root, situation.state) else mark)
+        if root in at_gateways and root.kind not in ("Host", "Pod") and len(roots) == 1:
+            link = chain.links[0]  # an object's name does not show that it belongs to a gateway
+            chain = replace(chain, links=(replace(link, sentence=f"Gateway in {root.cluster}: {link.sentence}"),))
         if not chain.is_warning:
             effects = _follow_cause(snapshot, diagnosis, health, situation, roots)
             chain = replace(chain, links=(*chain.links, *effects))
