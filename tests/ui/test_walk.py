@@ -264,7 +264,7 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
             await ann.steps("m", "U", "enter", "enter", "enter", "enter")
             await ann.waits_for_task()
             await ann.presses("escape")
-            await ann.expect_screen("restored", "installs")
+            await ann.expect_screen("restored", "reinstall in west")
             await ann.steps("ctrl+n", "d")
             await ann.waits_for_run(2)
             restored = await west.get(keys)
