@@ -565,7 +565,8 @@ def _draw_names_only(drawing: Drawing, canvas: Canvas, selected: DrawingPart | N
     for line, start in enumerate(range(0, len(clusters), per_line)):
         spans: list[Span] = [(" " * left, "")]
         for cluster in clusters[start : start + per_line]:
-            states = (part.state for part in (cluster, *cluster.organizations, *cluster.nodes))
+            states = [cluster.state, *(organization.state for organization in cluster.organizations)]
+            states += (node.state for node in cluster.nodes)
             state = next((one for one in states if one in _HIGHLIGHTS), cluster.state)
             word: Line = Canvas(pitch - _GAP).fit(*_draw_label(state, cluster.name, _style_name(cluster, selected)))
             signs = _draw_nodes(cluster.nodes, pitch - _GAP - measure(word) - 1)
