@@ -414,6 +414,8 @@ def _is_ruled_out(candidate: FindingDraft, finding: FindingDraft) -> bool:
         return is_unreached_backend(finding) or is_timed_out(finding)
     if candidate.facts.claim == "no-leader" and finding.code == "NET-CLOSED":
         return True  # the connection never reached a node
+    if finding.code == "JOB-RESULT-GONE" and candidate.code in list_codes("no-endpoints"):
+        return True  # the Service's pods are waiting for the deleted object
     if candidate.code == "SVC-NOTRAFFIC":
         return not is_unreached_address(finding)
     if candidate.code == "POD-LOG" and finding.facts.check_code == "external-dns-error":
