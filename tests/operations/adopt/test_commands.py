@@ -90,7 +90,7 @@ async def test_the_wizard_opens_one_of_several_networks(tmp_path: Path) -> None:
                 wanted[0].press()
                 while "1 of the 4 validators" not in str([one.render() for one in app.screen.query(Static)]):
                     await pilot.pause(0.05)  # a dialog names the three validators that are missing
-                await pilot.press("c")
+                await pilot.press("n")
                 while not app.screen.query("#view"):
                     await pilot.pause(0.05)
             await pilot.pause()
