@@ -18,6 +18,10 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 #: the ID of the check results that hold the refusals
 REFUSAL_CHECK = "ledger-organizations"
+#: the finding codes for a deleted key, and for a refusal that blocks no missing release
+LOST_KEY = "JOB-RESULT-GONE"
+BLOCKED = "LEDGER-BLOCKED"
+_LOST_ORGANIZATION = "ledger-lost-organization"
 RESTORE_COMMAND = bevel_tui_command("", "restore FILE --key KEY-FILE")
 
 
@@ -31,6 +35,13 @@ def has_unlifted_refusal(snapshot: Snapshot, network: str) -> bool:
     """Return whether the latest reading found a refusal, even if a run has outdated that reading since."""
     results = (one for one in snapshot.checks if one.id == REFUSAL_CHECK and one.facts.get("network") == network)
     return any(result.status in ("failed", "skipped") for result in results)
+
+
+def is_cause_of_refusal(candidate: FindingDraft, refusal: FindingDraft) -> bool:
+    """Return whether `candidate` reports a deleted key of the organization that `refusal` wants restored."""
+    if (candidate.code, refusal.facts.check_code) != (LOST_KEY, _LOST_ORGANIZATION):
+        return False
+    return (candidate.cluster, candidate.namespace) == (refusal.cluster, refusal.namespace)
 
 
 def explain_refusal(refusal: CheckResult) -> str:
@@ -74,7 +85,7 @@ def warn_about_refusals(remedy: Remedy, refusals: Sequence[CheckResult]) -> Reme
 
 
 def _needs_backup(refusal: CheckResult) -> bool:
-    return refusal.code == "ledger-lost-organization"
+    return refusal.code == _LOST_ORGANIZATION
 
 
 def _name_first_step(refusal: CheckResult) -> str:

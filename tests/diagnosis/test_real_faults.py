@@ -9,6 +9,7 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.first_cause import locate_first_cause
 from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK
 from bevel_tui.records.snapshot_file import load
 from bevel_tui.views.finding_subject import name_cause
 
@@ -274,3 +275,17 @@ def test_a_wrong_forwarding_is_not_titled_as_a_wrong_certificate():
 def test_an_open_connection_does_not_outweigh_an_expired_certificate():
     (line,) = list_ledger_lines(load(SNAPSHOTS["certificate-expired"]))
     assert line.facts["answer"] == "no"
+
+
+@pytest.mark.parametrize(
+    ("refusal", "roots"),
+    [
+        ({}, ["JOB-RESULT-GONE"]),
+        ({"cluster": "east"}, ["JOB-RESULT-GONE", "LEDGER-BLOCKED"]),
+        ({"code": "ledger-other-ledger"}, ["JOB-RESULT-GONE", "LEDGER-BLOCKED"]),
+    ],
+)
+def test_a_deleted_key_only_explains_the_refusal_that_asks_for_its_backup(refusal, roots):
+    snapshot = load(SNAPSHOTS["fabric-deleted-secret"])
+    checks = tuple(one.model_copy(update=refusal) if one.id == REFUSAL_CHECK else one for one in snapshot.checks)
+    assert sorted(root.code for root in diagnose(replace(snapshot, checks=checks)).roots) == roots

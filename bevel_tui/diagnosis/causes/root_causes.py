@@ -22,6 +22,7 @@ from bevel_tui.diagnosis.causes.shared_causes import is_on_failing_gateway
 from bevel_tui.diagnosis.causes.traced_causes import has_same_stop, is_ruled_out_by_trace, rank_traced
 from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
 from bevel_tui.diagnosis.logs.log_lines import split_count
+from bevel_tui.diagnosis.refused_deployments import BLOCKED, LOST_KEY, is_cause_of_refusal
 from bevel_tui.diagnosis.relations.failed_checks import is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
@@ -222,6 +223,8 @@ class _CauseSearch:
             one for one in neighbours if one.code in list_codes("hang") and finding.code in list_codes("sign-of-hang")
         ]
         changes = (change for ledger in self._ledgers for change in ledger.list_changes(finding))
+        if finding.code == BLOCKED:
+            yield from (one for one in self._ranked if is_cause_of_refusal(one, finding))
         if finding.code == "WL-ZERO":  # whoever scaled the workload may have changed other fields too
             yield from (one for one in neighbours if one.code == "CHANGED")
         elif finding.code in list_codes("broken-link") or (finding.code, finding.kind) == ("TLS-SERVED", "Ledger"):
@@ -414,7 +417,7 @@ def _is_ruled_out(candidate: FindingDraft, finding: FindingDraft) -> bool:
         return is_unreached_backend(finding) or is_timed_out(finding)
     if candidate.facts.claim == "no-leader" and finding.code == "NET-CLOSED":
         return True  # the connection never reached a node
-    if finding.code == "JOB-RESULT-GONE" and candidate.code in list_codes("no-endpoints"):
+    if finding.code == LOST_KEY and candidate.code in list_codes("no-endpoints"):
         return True  # the Service's pods are waiting for the deleted object
     if candidate.code == "SVC-NOTRAFFIC":
         return not is_unreached_address(finding)

@@ -11,12 +11,12 @@ from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
 from bevel_tui.diagnosis.object_fields import age
+from bevel_tui.diagnosis.refused_deployments import BLOCKED, LOST_KEY
 from bevel_tui.diagnosis.relations.rollouts import STARTING
 from bevel_tui.records.actions import Subject
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.network_state import NetworkState
-from bevel_tui.views.situation.causes import BLOCKED, LOST_KEY
 from bevel_tui.views.state_labels import Line, clean, glyph
 from bevel_tui.views.text_width import Canvas
 

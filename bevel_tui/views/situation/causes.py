@@ -15,10 +15,6 @@ from bevel_tui.views.finding_groups import list_consequences
 from bevel_tui.views.network_state import NetworkState
 from bevel_tui.views.state_labels import CAUSE, SUSPECT
 
-#: a deleted key, and the refusal to deploy that follows from it
-LOST_KEY = "JOB-RESULT-GONE"
-BLOCKED = "LEDGER-BLOCKED"
-
 
 class MarkedCause(NamedTuple):
     """The place of a root finding, and its mark: `CAUSE`, `SUSPECT` or, if it explains nothing, ``warning``."""
@@ -33,17 +29,6 @@ def locate_roots(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts
         findings = (root, *list_consequences(diagnosis, root))
         if root.severity != "info" and any(belongs_to(network, finding) for finding in findings):
             yield locate_cause(snapshot, diagnosis, network, root)
-
-
-def link_refusals(diagnosis: Diagnosis) -> Diagnosis:
-    """Make an organization's refused deployment a consequence of its deleted key, whose remedy includes the refusal's."""
-    losses = {(root.cluster, root.namespace): root.id for root in diagnosis.roots if root.code == LOST_KEY}
-    findings = []
-    for finding in diagnosis.findings:
-        is_refusal = finding.code == BLOCKED and finding.caused_by is None
-        cause = losses.get((finding.cluster, finding.namespace)) if is_refusal else None
-        findings.append(finding.model_copy(update={"caused_by": cause}) if cause else finding)
-    return Diagnosis(findings=tuple(findings))
 
 
 def is_expected(root: Finding, state: NetworkState) -> bool:

@@ -12,7 +12,7 @@ from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.network_state import evaluate_networks
 from bevel_tui.views.one_network import select_network
-from bevel_tui.views.situation.causes import link_refusals, mark_causes
+from bevel_tui.views.situation.causes import mark_causes
 from bevel_tui.views.situation.chains import list_chains
 from bevel_tui.views.situation.meters import list_meters
 from bevel_tui.views.situation.model import CausalChain, ChainLink, PastIncident, Situation
@@ -31,7 +31,6 @@ def evaluate_situations(
 ) -> dict[str, Situation]:
     """Return the situation of each network, by name. For `is_asking`, see `evaluate_networks`."""
     situations = {}
-    diagnosis = link_refusals(diagnosis)
     for network in snapshot.networks:
         selection = select_network(snapshot, diagnosis, network.name)
         situations[network.name] = _evaluate(*selection, (previous or {}).get(network.name), is_asking=is_asking)
