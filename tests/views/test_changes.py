@@ -105,6 +105,14 @@ def test_blocks_and_pods_date_an_outage_from_before_the_dashboard(name, minutes)
     assert not situation.open_outage.is_start_known
 
 
+def test_a_fast_clock_on_this_machine_does_not_lengthen_an_outage():
+    snapshot = load(Path(__file__).parents[1] / "diagnosis" / "real" / "besu-grown-rounds.json.gz")
+    clusters = tuple(replace(one, access=replace(one.access, skew=-300.0)) for one in snapshot.clusters)
+    snapshot = replace(snapshot, clusters=clusters)
+    (situation,) = evaluate_situations(snapshot, diagnose(snapshot)).values()
+    assert (snapshot.taken - situation.open_outage.start) // 60 in (8, 9)
+
+
 def test_unknown_neither_opens_nor_resolves_an_outage():
     watch = WatchedHistory(healthy(), unasked())
     assert (watch.situation.state.name, watch.situation.onset, watch.situation.outages) == ("unknown", None, ())

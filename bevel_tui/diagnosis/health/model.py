@@ -134,6 +134,8 @@ class QuorumCount:
     answer: Answer
     working: frozenset[LedgerNode]
     possible: frozenset[LedgerNode]
+    #: when a consensus service made its latest block, on this machine's clock
+    block_time: float | None = None
 
 
 @dataclass(frozen=True, slots=True)

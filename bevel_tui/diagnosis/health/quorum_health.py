@@ -112,7 +112,8 @@ class ServiceEvaluator:
         working -= self._list_disabled(service, is_unconfirmed=True).keys()
         if self._has_unready_quorum(service):
             possible |= {state.node for state in states if state.is_only_unready}
-        return QuorumCount(service, verdict.answer, frozenset(working), frozenset(possible))
+        block_time = self._find_block_time(service) if service.kind == "consensus" else None
+        return QuorumCount(service, verdict.answer, frozenset(working), frozenset(possible), block_time)
 
     def _list_possible(self, service: Service) -> set[LedgerNode]:
         return self._possible - self._list_disabled(service).keys()

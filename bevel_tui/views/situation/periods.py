@@ -100,9 +100,9 @@ def _open_outage(current: Situation, previous: Situation, snapshot: Snapshot, ne
     if failed_at is not None and len(nodes) == len(names) and not may_have_voted:
         starts.append(max(failed_at, previous.worked_at))
     shape = read_shape(network.document)
-    readings = [figures for state in health.nodes for figures in state.figures if figures.height]
-    block_times = [one.asked - one.block_age for one in readings if one.block_age is not None and one.asked]
-    if health.is_consensus_down and block_times and shape and shape.metrics and shape.metrics.block_period:
+    block_times = [count.block_time for count in health.quorums if count.block_time is not None]
+    has_blocks = bool(block_times and find_height(health))  # the genesis block's timestamp is arbitrary
+    if health.is_consensus_down and has_blocks and shape and shape.metrics and shape.metrics.block_period:
         starts.append(max(block_times) + shape.metrics.longest_pause)
     start = max([min(starts), *(outage.end or outage.last_seen for outage in previous.outages[-1:])])
     is_start_known = start - previous.worked_at <= LONGEST_GAP

@@ -18,7 +18,7 @@ from bevel_tui.diagnosis.relations.rollouts import STARTING
 from bevel_tui.diagnosis.rules.outages import OUTAGE, ROUNDS
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.views.network_state import NetworkState, evaluate_networks
+from bevel_tui.views.network_state import NetworkState
 from bevel_tui.views.situation.chains import find_change
 from bevel_tui.views.situation.model import Situation
 from bevel_tui.views.situation.periods import convert_time, find_height
@@ -27,12 +27,10 @@ from bevel_tui.views.situation.periods import convert_time, find_height
 _ROUNDING = 1.0
 
 
-def look_behind_run(snapshot: Snapshot, diagnosis: Diagnosis) -> Snapshot:
-    """Return the snapshot without a run's Lease if the ledger is down regardless, or else unchanged."""
+def remove_leases(snapshot: Snapshot) -> Snapshot:
+    """Return the snapshot as if no run were active, which shows the ledger's own state."""
     clusters = tuple(replace(one, objects={**one.objects, "Lease": ()}) for one in snapshot.clusters)
-    without_run = replace(snapshot, clusters=clusters)
-    states = evaluate_networks(without_run, diagnosis).values()
-    return without_run if all(state.name == "down" for state in states) else snapshot
+    return replace(snapshot, clusters=clusters)
 
 
 def list_starting_nodes(snapshot: Snapshot, previous: Situation) -> list[NodeState]:
@@ -60,7 +58,7 @@ def _has_new_pod(snapshot: Snapshot, state: NodeState, earliest: float) -> bool:
     return False
 
 
-def demand_proof(
+def verify_recovery(
     state: NetworkState, snapshot: Snapshot, previous: Situation, starting: Sequence[NodeState]
 ) -> NetworkState:
     """Return `state`, unless it would end an outage without a new block, or an incident with something unconfirmed."""
