@@ -11,8 +11,10 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
+from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot_file import from_tree, load
 from bevel_tui.views.dashboard.changes import ChangeHistory
+from bevel_tui.views.dashboard.incident_lines import draw_meters
 from bevel_tui.views.dashboard.node_rows import list_node_rows
 from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, evaluate_repair
 from bevel_tui.views.dashboard.state_lines import draw_states
@@ -26,6 +28,7 @@ from bevel_tui.views.state_labels import CAUSE, strip_styles, style
 from bevel_tui.views.text_width import Canvas
 from tests.diagnosis.fixture_files import FILES, read
 from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, TWO, besu_pages, describe, each, take
+from tests.ui.dashboard.recorded import healthy
 
 STORED = sorted(Path(__file__).parents[1].rglob("*.json.gz"))
 
@@ -83,6 +86,10 @@ def check_page(situation, headline):
         assert "no" in answers or not answers
     stopped = {node.name for node in situation.nodes if node.condition.state == "failed" and not node.has_ready_pod}
     assert stopped.isdisjoint(name for meter in situation.quorums for name, answer in meter.members if answer == "yes")
+    faulty = {node.name for node in situation.nodes if node.is_latent}
+    for meter in situation.quorums:
+        counted = {name for name, answer in meter.members if answer == "yes"}
+        assert faulty & counted <= meter.at_risk <= counted
     if "DEGRADED" in headline or "UNKNOWN" in headline:
         assert situation.causes
     if "HEALTHY" in headline:
@@ -139,6 +146,26 @@ def test_the_side_of_a_partition_that_has_the_quorum_keeps_working():
 def test_an_endorser_that_no_request_reaches_does_not_count():
     situation = check_agreement(load(next(path for path in STORED if path.name == "fabric-blocked-port.json.gz")))
     assert {dict(meter.members)["carrier"] for meter in situation.quorums if meter.role == "endorser"} == {"no"}
+
+
+@pytest.mark.parametrize(
+    ("code", "place", "at_risk"),
+    [
+        (
+            "WL-ZERO",
+            ("StatefulSet", "supplychain-bes", "besu-node-validator-2"),
+            "● ! ● ●  4 of 4, needs 3 (1 at risk)",
+        ),
+        ("DNS-RECORD", ("Domain", None, "east.example.test"), "! ! ! !  4 of 4, needs 3 (4 at risk)"),
+    ],
+)
+def test_a_voter_that_still_works_despite_a_fault_is_at_risk(code, place, at_risk):
+    kind, namespace, name = place
+    fault = Finding(
+        code=code, severity="error", cause="", remedy="", cluster="east", kind=kind, namespace=namespace, name=name
+    )
+    (situation,) = evaluate_situations(healthy(), Diagnosis(findings=(fault,))).values()
+    assert strip_styles(draw_meters(situation, Canvas(76), is_roomy=False)[0]) == f"Consensus  {at_risk}"
 
 
 def test_a_deleted_key_is_one_cause_and_fails_no_other_repair():

@@ -16,6 +16,7 @@ from bevel_tui.views.time_formats import format_moment, format_period
 from bevel_tui.views.trace import describe_untested, draw_hops
 
 _MEMBER_SIGNS: dict[Answer, Span] = {"yes": ("● ", "green"), "no": ("✗ ", "bold red"), "unknown": ("? ", "yellow")}
+_AT_RISK_SIGN: Span = ("! ", "yellow")
 #: a larger quorum is only counted
 _MAX_SIGNS = 15
 _MAX_FACT_LINES = 3
@@ -28,9 +29,7 @@ def draw_meters(situation: Situation, canvas: Canvas, *, is_roomy: bool) -> list
     """Draw the weakest quorum of each kind, side by side. If `is_roomy`, each gets a line, and so do the clients."""
     meters = []
     for _, same_kind in groupby(sorted(situation.quorums, key=_get_title, reverse=True), _get_title):
-        meters.append(
-            min(same_kind, key=lambda meter: (meter.answer != "no", meter.count_members("yes") - meter.needed))
-        )
+        meters.append(min(same_kind, key=_rank_strength))
     if not is_roomy:
         lines = [((meter.title.ljust(_TITLE_WIDTH), "dim"), *_draw_count(meter, 0), ("    ", "")) for meter in meters]
         if lines and sum(map(measure, lines)) - 4 <= canvas.width:
@@ -46,17 +45,24 @@ def draw_meters(situation: Situation, canvas: Canvas, *, is_roomy: bool) -> list
     return [*lines, canvas.fit(("Clients".ljust(_TITLE_WIDTH), "dim"), *spans)] if spans else lines
 
 
+def _rank_strength(meter: QuorumMeter) -> tuple[bool, int, int]:
+    return meter.answer != "no", meter.count_members("yes") - meter.needed, -len(meter.at_risk)
+
+
 def _get_title(meter: QuorumMeter) -> str:
     return meter.title
 
 
 def _draw_count(meter: QuorumMeter, places: int) -> Line:
-    signs = [_MEMBER_SIGNS[answer] for _, answer in meter.members] if len(meter.members) <= _MAX_SIGNS else []
+    members = meter.members if len(meter.members) <= _MAX_SIGNS else ()
+    signs = [_AT_RISK_SIGN if name in meter.at_risk else _MEMBER_SIGNS[answer] for name, answer in members]
     text = f"{meter.count_members('yes')} of {len(meter.members)}, needs {meter.needed}"
     if meter.count_members("unknown"):
         text = f"{meter.count_members('yes')} confirmed, needs {meter.needed}"
     if meter.answer == "no" and not meter.is_short:
         text += ", but stalled"
+    elif meter.at_risk and meter.answer != "no":
+        text += f" ({len(meter.at_risk)} at risk)"
     padding = " " + "  " * (places - len(signs))
     return (*signs, (padding, ""), (text, "bold red" if meter.answer == "no" else ""))
 

@@ -57,7 +57,7 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
         is_changing=is_changing,
         starting=tuple(str(one.node) for one in starting),
         clients=mark_clients(health, places),
-        quorums=list_meters(health),
+        quorums=list_meters(health, nodes, places),
         nodes=nodes,
         places=places,
         links=mark_links(snapshot, health, causes, places),

@@ -132,6 +132,8 @@ class QuorumMeter(NamedTuple):
     needed: int
     #: whether the service works, which takes more than enough members
     answer: Answer
+    #: the members that still count, although they have a fault or accept no new connections
+    at_risk: frozenset[str] = frozenset()
 
     def count_members(self, answer: Answer) -> int:
         """Return how many members count (``yes``), are missing (``no``) or could not be checked."""

@@ -34,6 +34,11 @@ def mark_places(snapshot: Snapshot, causes: Sequence[MarkedCause], nodes: Sequen
     return places
 
 
+def list_closed_clusters(places: Mapping[MapPlace, str]) -> list[str]:
+    """Return the clusters whose gateway or DNS name is a cause."""
+    return [place.cluster for place, mark in places.items() if place.part in ("gateway", "name") and mark == CAUSE]
+
+
 def mark_links(
     snapshot: Snapshot, health: Health, causes: Sequence[MarkedCause], places: Mapping[MapPlace, str]
 ) -> dict[Direction, str]:
@@ -51,9 +56,8 @@ def mark_links(
         if is_explained or (state in ("ok", CONNECTED) and link[1] in unreachable):
             links[link] = AFFECTED
     clusters = {state.cluster for state in health.nodes}
-    for place, mark in places.items():
-        if place.part in ("gateway", "name") and mark == CAUSE:
-            links |= {(start, place.cluster): AFFECTED for start in sorted(clusters - {place.cluster})}
+    for closed in list_closed_clusters(places):
+        links |= {(start, closed): AFFECTED for start in sorted(clusters - {closed})}
     for location, mark in reversed(causes):
         links |= dict.fromkeys(sorted(location.links), mark)
     return links
@@ -64,7 +68,7 @@ def mark_clients(health: Health, places: Mapping[MapPlace, str]) -> dict[str, An
 
     Nodes are queried directly, so their response proves nothing for clients behind a faulty gateway or DNS name.
     """
-    closed = {place.cluster for place, mark in places.items() if place.part in ("gateway", "name") and mark == CAUSE}
+    closed = list_closed_clusters(places)
     clients = {name: verdict.answer for name, verdict in health.organizations.items()}
     for state in health.nodes:
         if state.cluster in closed and clients.get(state.node.organization) == "yes":
