@@ -133,7 +133,7 @@ class SnapshotSource:
         self.repair_outcome: RepairOutcome | None = None
         self._repair: AppliedRepair | None = None
         self._repair_expires = 0.0
-        self._is_acting = False
+        self._running_repairs: set[str] = set()
         self.pulse = PulseFeed(clock, is_probing=is_probing)
         self.revision = 0
         self.problem: BevelError | None = None
@@ -227,9 +227,14 @@ class SnapshotSource:
         return [*causes, *warnings.values()]
 
     @property
+    def is_acting(self) -> bool:
+        """Whether this dashboard is applying a repair."""
+        return bool(self._running_repairs)
+
+    @property
     def is_repair_running(self) -> bool:
         """Whether this dashboard, or anybody's run, is changing a network that has an incident."""
-        return self._is_acting or any(one.onset and one.is_changing for one in self.situations.values())
+        return self.is_acting or any(one.onset and one.is_changing for one in self.situations.values())
 
     def list_resumed_chains(self) -> set[tuple[str, int]]:
         """Return the network and last block of each chain that counts as stopped, although the pulse has a newer block."""
@@ -355,7 +360,7 @@ class SnapshotSource:
         """Perform a confirmed action. Cluster errors are returned in the result instead of being raised."""
         if action.kind != "rerun-checks":
             self._repairing = (action.cluster, action.namespace)
-            self._is_acting = True
+            self._running_repairs.add(action.command)
         try:
             if action.kind == "rerun-checks" and self.watch is not None and not self.readonly:
                 await self.watch.probe(action.network)
@@ -365,7 +370,7 @@ class SnapshotSource:
         except BevelError as error:
             result = ActionDone(ok=False, message=error.message)
         finally:
-            self._is_acting = False
+            self._running_repairs.discard(action.command)
         kind, name = ACTION_KINDS[action.kind]
         subject = objects.ScreenSubject(action.cluster, kind, action.namespace, action.name)
         text = f"{name} ({action.subject or action.name}): {result.message}"

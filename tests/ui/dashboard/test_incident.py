@@ -1,5 +1,6 @@
 """The incident page: when it opens, what fits on a small terminal, and what its keys may do."""
 
+import asyncio
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -7,6 +8,8 @@ from types import SimpleNamespace
 
 import pytest
 
+from bevel_tui import api
+from bevel_tui.records.actions import ActionDone
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.snapshot_file import load
 from bevel_tui.ui.dashboard.incident_tab import IncidentTab
@@ -144,3 +147,17 @@ async def test_the_repair_key_leads_to_an_unfinished_run_of_this_terminal(monkey
             assert "a Show the run" in picture(pilot.app)
             await pilot.press("a")
         assert shown == [run]
+
+
+async def test_quitting_asks_only_while_a_repair_runs(monkeypatch):
+    result = asyncio.get_running_loop().create_future()
+    monkeypatch.setattr(api, "act", lambda *_, **__: result)
+    async with dashboard(Played(scaled_to_zero("validator-1")), (80, 24)) as (pilot, source):
+        repair = asyncio.create_task(source.act(source.actions(source.diagnosis.roots[0])[0]))
+        await pilot.press("2", "q")
+        await wait_for_text(pilot, "A repair is still running. Quitting may leave it unfinished.")
+        await pilot.press("n")
+        result.set_result(ActionDone(ok=True, message="Done."))
+        await repair
+        await pilot.press("q")
+    assert pilot.app.return_value == 0
