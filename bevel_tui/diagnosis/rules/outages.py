@@ -65,10 +65,7 @@ _RESTORE_CERTIFICATE = (
     "If it has expired, run `bevel-tui renew`. Otherwise, put the certificate and key from the organization's CA back into "
     "the node's TLS Secret, for example from a backup, and restart the pod. To list the certificates, run:"
 )
-_LINK_OR_NODES = (
-    "Either a firewall or a route between the clusters blocks their connections, or the nodes reject or no longer "
-    "dial each other, which their logs would show."
-)
+_LINK_OR_NODES = "Check the firewalls and routes, and the nodes' logs for rejected peers."
 _LOST_PEERS = (
     "Read the nodes' logs for rejected certificates or identities, and restart a node that has lost its peers."
 )
@@ -391,11 +388,11 @@ def _advise_on_partition(nodes: Sequence[NodeState], outcomes: set[HopOutcome]) 
     else:
         remedy = f"{CHECK_MTU if outcomes else _LINK_OR_NODES} {remedy}"
     if any(state.node.role == "validator" for state in nodes):
-        remedy += " If the gateways are reachable, restart a node that has lost its peers to make it reconnect."
+        remedy += " If they can, restart a node that has lost its peers."
     unseen = sorted({state.node.organization for state in nodes if state.state == "unseen"})
     if unseen:
         remedy += f" Ask the operators of {', '.join(unseen)} whether their nodes are running."
-    test = _SUGGEST_CHECK if outcomes else "To tell the link from the nodes with new connections from pods, run:"
+    test = _SUGGEST_CHECK if outcomes else "To test the link, run:"
     return f"{remedy} {test}"
 
 

@@ -17,16 +17,15 @@ from bevel_tui.diagnosis.relations.network_presence import find_deployed, list_o
 from bevel_tui.diagnosis.relations.node_losses import evaluate_restart
 from bevel_tui.diagnosis.rules.dependencies import list_missing
 from bevel_tui.diagnosis.rules.manual_changes import find_consuming_pods
-from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.operations.watch.release_and_vault_details import list_revisions
 from bevel_tui.plan.decide.effects.access_rules import ACCESS_KINDS
-from bevel_tui.plan.decide.steps.manual_changes import describe_lost, restarts_pods
+from bevel_tui.plan.decide.steps.manual_changes import restarts_pods
 from bevel_tui.plan.observed.release_records import SECRET_PREFIX
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.actions import Action
 from bevel_tui.records.argocd import get_argocd_application
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl
-from bevel_tui.records.kubernetes.changed_objects import DELETED
+from bevel_tui.records.kubernetes.changed_objects import DELETED, describe_edit, name_object
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, ReleaseState, Snapshot, object_key
 from bevel_tui.records.text.shell import quoted
@@ -295,8 +294,11 @@ def _may_widen_access(change: ChangedObject) -> bool:
 def _describe_overwritten(cluster_snapshot: ClusterSnapshot, release: ReleaseState) -> str:
     """Describe the manual changes that are lost when Helm reapplies the release, across all of its objects."""
     own = _list_changes(cluster_snapshot, release)
-    effects = [each for one in own for each in describe_lost(cluster_snapshot.cluster, one)]
-    sentences = [make_sentence(str(effect)) for effect in effects]
+    sentences = []
+    for change in own:
+        edits = [describe_edit(change, field) for field in change.fields if field != DELETED]
+        if edits:
+            sentences.append(f"This undoes a change to {name_object(change)}: {'; '.join(edits)}.")
     if any(map(_may_widen_access, own)):
         sentences.append("This may widen access.")
     return "".join(f" {sentence}" for sentence in sentences)

@@ -88,7 +88,7 @@ def confirm_fixes(
     screen: Screen[None], source: SnapshotSource, actions: Sequence[Action], group: Sequence[Finding]
 ) -> None:
     """Ask for a single confirmation of several actions of one kind, then run them in order until one fails."""
-    text = "\n\n".join(clean(f"{action.subject or action.name}: {action.effect}") for action in actions)
+    text = "\n\n".join(f"{clean(action.subject or action.name)}\n{clean(action.effect)}" for action in actions)
 
     start = partial(_start_actions, screen, source, actions, group)
     title = f"{ACTION_KINDS[actions[0].kind][1]} ({len(actions)} repairs)?"

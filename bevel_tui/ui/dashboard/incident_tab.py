@@ -146,7 +146,9 @@ class IncidentTab(Horizontal):
         is_wide = self.query_one("#side").display = row is not None and self.app.size.width >= _MIN_WIDTH_FOR_SIDE
         self.follow_log()
         if row is None:
-            story.show(_indent(self._draw_without_findings(canvas)))
+            lines = self._draw_without_findings(canvas)
+            lines += self._draw_recent_changes(Canvas(canvas.width, story.size.height - len(lines)))
+            story.show(_indent(lines))
             return
         lines = self._draw_story(row, canvas, story.size.height)
         is_cut = any(strip_styles(lines[number]).endswith(canvas.ellipsis) for number in self._list_lines(row))
@@ -184,8 +186,9 @@ class IncidentTab(Horizontal):
             for row in self._rows:
                 is_unfolded = row.chain is selected.chain
                 if is_unfolded or row.link.role == "cause":
-                    most = cause_lines if row.link.role == "cause" else max(1, cause_lines - 1)
-                    self._add_row(lines, row, Canvas(canvas.width, most if is_unfolded else 1))
+                    most = cause_lines if is_unfolded and row.link.role == "cause" else max(1, cause_lines - 1)
+                    is_folded_warning = row.chain.is_warning and not is_unfolded
+                    self._add_row(lines, row, Canvas(canvas.width, 1 if is_folded_warning else most))
                 if is_unfolded and is_fix_shown and row.link is row.chain.links[-1]:
                     lines += [*gap, *fix, *(gap if row is not self._rows[-1] else ())]
             if len(lines) + (0 if is_fix_shown else len(gap) + len(fix)) <= height:
@@ -247,6 +250,7 @@ class IncidentTab(Horizontal):
         for paragraph in _explain_no_findings(source, get_key(self, "menu")):
             lines += [*wrap(canvas, paragraph, hang=0), ()]
         for situation in source.situations.values():
+            lines += [()] if lines[-1] else []
             lines += self._draw_meters(situation, canvas, is_roomy=True)
             lines += draw_last_incident(situation, canvas)
         return lines

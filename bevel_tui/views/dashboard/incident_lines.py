@@ -112,7 +112,7 @@ def draw_last_incident(situation: Situation, canvas: Canvas) -> list[Line]:
     length = format_period(incident.end - incident.onset.time, is_exact=incident.onset.is_exact)
     text = f"It ended at {format_moment(incident.end, situation.taken)}, after {length}."
     text += f" Cause at the time: {incident.cause}" if incident.cause else ""
-    return [(), draw_rule("Last incident", canvas), *wrap(canvas, text, hang=0), ()]
+    return [(), draw_rule("Last incident", canvas), *wrap(canvas, text, hang=0)]
 
 
 def draw_rule(title: str, canvas: Canvas, note: str = "") -> Line:

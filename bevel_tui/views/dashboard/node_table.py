@@ -28,6 +28,7 @@ _NUMBER_COLUMNS = frozenset({"Block", "Peers", "Restarts", "CPU", "Memory", "Cer
 _MISSING = ("-", "dim")
 #: blocks by which nodes that are read a moment apart may differ
 _SYNC_TOLERANCE = 2
+_ROOM_FOR_FULL_NAMES = 100
 _CELL_PADDING = 2
 
 
@@ -76,16 +77,16 @@ def _is_in_sync(row: NodeRow, snapshot: Snapshot) -> bool:
     return bool(own_figures) and row.condition.state == "ok"
 
 
-def name_node(row: NodeRow) -> str:
-    """Return a name such as ``carrier/peer0``, leaving out the organization if the release is named after it."""
+def name_node(row: NodeRow, *, is_short: bool = False) -> str:
+    """Return a name such as ``carrier/peer0``. A short one leaves out an organization that the release is named after."""
     organization = row.organization.place.organization
-    return row.name if f"-{organization}-" in f"-{row.name}-" else f"{organization}/{row.name}"
+    return row.name if is_short and f"-{organization}-" in f"-{row.name}-" else f"{organization}/{row.name}"
 
 
 def draw_columns(nodes: Sequence[NodeVitals], room: int) -> dict[str, list[Line]]:
     """Return the cells of each column by its title. Columns without any value are left out."""
     has_networks = len({node.row.organization.place.network for node in nodes}) > 1
-    rows = [_make_cells(node, has_networks=has_networks) for node in nodes]
+    rows = [_make_cells(node, has_networks=has_networks, is_narrow=room < _ROOM_FOR_FULL_NAMES) for node in nodes]
     columns = {}
     for title in rows[0] if rows else ():
         cells = [row[title] for row in rows]
@@ -109,7 +110,7 @@ def _choose_titles(columns: Mapping[str, Sequence[Line]], room: int) -> set[str]
     return chosen
 
 
-def _make_cells(node: NodeVitals, *, has_networks: bool) -> dict[str, Line]:
+def _make_cells(node: NodeVitals, *, has_networks: bool, is_narrow: bool) -> dict[str, Line]:
     row, usage, certificate, is_in_sync = node
     height = _MISSING if row.height is None else (f"{row.height:,}", "")
     place = row.organization.place
@@ -133,7 +134,7 @@ def _make_cells(node: NodeVitals, *, has_networks: bool) -> dict[str, Line]:
     name = (
         (glyph(row.mark), style(row.mark)),
         (" ", ""),
-        (name_node(row), "bold" if state in ("failed", "warning") else ""),
+        (name_node(row, is_short=is_narrow), "bold" if state in ("failed", "warning") else ""),
     )
     return {"  Node": name, **{title: (span,) for title, span in spans.items()}}
 
