@@ -281,8 +281,11 @@ def test_an_open_connection_does_not_outweigh_an_expired_certificate():
     ("refusal", "roots"),
     [
         ({}, ["JOB-RESULT-GONE"]),
-        ({"cluster": "east"}, ["JOB-RESULT-GONE", "LEDGER-BLOCKED"]),
-        ({"code": "ledger-other-ledger"}, ["JOB-RESULT-GONE", "LEDGER-BLOCKED"]),
+        (
+            {"facts": {"network": "trade", "organization": "carrier", "namespace": "other"}},
+            ["JOB-RESULT-GONE", "LEDGER-BLOCKED"],
+        ),
+        ({"code": "ledger-other-keys"}, ["JOB-RESULT-GONE", "LEDGER-BLOCKED"]),
     ],
 )
 def test_a_deleted_key_only_explains_the_refusal_that_asks_for_its_backup(refusal, roots):
