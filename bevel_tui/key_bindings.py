@@ -18,6 +18,7 @@ _RELEASED: dict[str, str] = {
     "adopt.read": "r",
     "check.close": "escape,enter,q",
     "choice.back": "escape", "choice.clear": "backspace,delete", "choice.next": "right,space", "choice.open": "enter",
+    "choice.select": "space",
     "choice.previous": "left",
     "clusters.again": "ctrl+l", "clusters.use": "space",
     "connect.copy": "y",

@@ -28,7 +28,7 @@ from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.start import StartScreen
 from tests.platforms.besu_partners import make_file
 from tests.ui.contrast import legible
-from tests.ui.snapshot import SIZES, picture, running, settle
+from tests.ui.snapshot import SIZES, picture, running, settle, wait_for_text
 from tests.ui.wizard import CLUSTERS, EAST, WEST, Deployed, here, press, ready, ready_now, row, shows, type_text, wizard
 
 Snapshot = Callable[[Pilot[Any], str], None]
@@ -627,3 +627,27 @@ async def test_the_ledgers_description_follows_the_cursor(monkeypatch, tmp_path)
         await press(pilot, "ctrl+n", "down")
         await settle(pilot)
         assert "Hyperledger Fabric needs" in app.focused.help_text
+
+
+async def test_the_footer_offers_space_on_an_unselected_option(monkeypatch, tmp_path):
+    app, setup = wizard(monkeypatch, tmp_path)
+    async with running(app, (80, 24)) as pilot:
+        await two_clusters(pilot)
+        await press(pilot, "ctrl+n", "down")
+        await wait_for_text(pilot, "space Select")
+        await press(pilot, "space")
+        assert (setup.draft.platform, app.screen.get_key_label("select")) == ("fabric", "")
+
+
+async def test_the_review_is_not_ready_before_the_clusters_are_checked(monkeypatch, tmp_path):
+    app, setup = wizard(monkeypatch, tmp_path)
+    forecast = asyncio.get_running_loop().create_future()
+    monkeypatch.setattr(type(setup), "read_forecast", lambda *_: forecast)
+    async with running(app, (80, 24)) as pilot:
+        await two_clusters(pilot)
+        for context in setup.draft.contexts:
+            setup.record_survey_row(replace(setup.rows[context], simulated=True))
+        await pilot.press("ctrl+r")
+        await wait_for_text(pilot, "◐ Checking…")
+        forecast.set_result(setup.estimate(setup.draft.evaluate().network))
+        await wait_for_text(pilot, "✓ Ready to deploy")

@@ -28,6 +28,7 @@ from bevel_tui.ui.widgets.options import DescribedOptions
 
 #: The width of a value's label, which keeps the help texts of all choices in a step aligned
 CHOICE_LABEL_WIDTH = 26
+_NEXT = Binding("right,space", "step(1)", "Next choice", show=False, id="choice.next")
 _CURSOR = "$block-cursor-foreground on $block-cursor-background"
 
 
@@ -48,7 +49,7 @@ class Choice(Widget, can_focus=True):
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("left", "step(-1)", "Previous", show=False, id="choice.previous"),
-        Binding("right,space", "step(1)", "Next choice", show=False, id="choice.next"),
+        _NEXT,
         Binding("enter", "open", "List", show=False, id="choice.open"),
         Binding("backspace,delete", "clear", "Clear", show=False, id="choice.clear"),
     ]
@@ -156,6 +157,8 @@ class ListedChoice(Choice):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up", "move(-1)", show=False, id="form.up"),
         Binding("down", "move(1)", show=False, id="form.down"),
+        Binding("space", "select", "Select", id="choice.select"),
+        _NEXT,  # keeps Space from reaching the screen while Select is not offered
     ]
 
     class CursorChanged(Message):
@@ -243,6 +246,16 @@ class ListedChoice(Choice):
             if choice is not None:
                 self._choose_value(choice)
 
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        """Offer Select only on a value that is not selected yet."""
+        return action != "select" or self.cursor != self.value
+
+    def on_listed_choice_cursor_changed(self) -> None:
+        self.refresh_bindings()
+
+    def action_select(self) -> None:
+        self._choose_value(self.cursor)
+
     def action_step(self, by: int) -> None:
         """Select the value under the cursor, ignoring the direction."""
         self._choose_value(self.cursor)
@@ -258,6 +271,7 @@ class ListedChoice(Choice):
         self._highlighted = None
         self.refresh()
         super()._choose_value(value)
+        self.refresh_bindings()
 
 
 class ChoiceList(ModalScreen[str | None]):

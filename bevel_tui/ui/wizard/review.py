@@ -121,6 +121,7 @@ class ReviewScreen(StepScreen):
         self._forecast: Forecast | None = None
         #: The network that the forecast is for, and whether its clusters could be read
         self._forecast_key: tuple[Network, bool] | None = None
+        self._is_checking = False
         #: The network being compared with its clusters, and the result, which is None until the clusters respond
         self._compared: Network | None = None
         self._comparison: Preview | BevelError | None = None
@@ -207,6 +208,7 @@ class ReviewScreen(StepScreen):
         self.workers.cancel_group(self, "forecast")
         self._forecast_key = key
         self._forecast = None if network is None else self.setup.estimate(network)
+        self._is_checking = network is not None and can_read
         if network is not None and can_read:
             self._read_forecast(network)
 
@@ -214,6 +216,7 @@ class ReviewScreen(StepScreen):
     async def _read_forecast(self, network: Network) -> None:
         await asyncio.to_thread(api.prepare)
         self._forecast = await self.setup.read_forecast(network)
+        self._is_checking = False
         if self.is_current and self.query("#answers"):
             self.show_answers()
 
@@ -234,6 +237,8 @@ class ReviewScreen(StepScreen):
             text = f"Network {validation.network.name} exists. Deploy to apply your changes."
             return Content.assemble((text, "bold"), (warnings, "$warning"))
         badge = (" ✓ Ready to deploy ", "bold $background on $success")
+        if self._is_checking:
+            badge = (" ◐ Checking…       ", "reverse")
         return Content.assemble(badge, (f"  {counts}.", "bold"), (warnings, "$warning"))
 
     def _compare_if_running(self) -> None:
