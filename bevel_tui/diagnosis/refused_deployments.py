@@ -38,10 +38,11 @@ def has_unlifted_refusal(snapshot: Snapshot, network: str) -> bool:
 
 
 def is_cause_of_refusal(candidate: FindingDraft, refusal: FindingDraft) -> bool:
-    """Return whether `candidate` reports a deleted key of the organization that `refusal` wants restored."""
+    """Return whether `candidate` reports a deleted key, and already gives the remedy of `refusal`."""
     if (candidate.code, refusal.facts.check_code) != (LOST_KEY, _LOST_ORGANIZATION):
         return False
-    return (candidate.cluster, candidate.namespace) == (refusal.cluster, refusal.namespace)
+    is_same_place = (candidate.cluster, candidate.namespace) == (refusal.cluster, refusal.namespace)
+    return is_same_place and candidate.facts.refused_secret == refusal.facts.refused_secret
 
 
 def explain_refusal(refusal: CheckResult) -> str:

@@ -48,6 +48,10 @@ class Facts:
     ingress_class: str = ""
     #: the Secret with a route's certificate, if the problem affects all routes that use it
     tls_secret: str = ""
+    #: the deleted object, if the finding is attached to the Job or workload that created it
+    deleted_object: str = ""
+    #: the lost Secret behind the refusal to deploy whose remedy the finding gives
+    refused_secret: str = ""
     #: the code, target and outcome of a failed check, and the HTTP status of the response if there was one
     check_code: str = ""
     check_target: str = ""

@@ -126,5 +126,5 @@ def describe_locations(group: Sequence[Finding]) -> str:
         return clean(connection)
     if first.kind == "Ledger":
         return clean(first.name)
-    name = first.namespace if is_lost_organization(first) else first.name
+    name = first.namespace if is_lost_organization(first) else first.facts.deleted_object or first.name
     return clean(first.cluster if name in (None, "", first.cluster) else f"{name} in {first.cluster}")

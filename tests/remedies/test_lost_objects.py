@@ -19,6 +19,7 @@ from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.views.finding_groups import describe_locations
 from tests.deployed import with_deployed_copy
 from tests.remedies.user import User
 
@@ -180,7 +181,7 @@ def set_founders_nodes(user: User, field: str, count: int) -> None:
 
 
 async def deploy(user: User, consent: str = "") -> None:
-    options = replace(user.options, allow_destructive=(consent,) if consent else (), timeout=300, check=False)
+    options = replace(user.options, allow_destructive=tuple(consent.split()), timeout=300, check=False)
     end = [event async for event in api.deploy(user.network, options)][-1]
     assert end.outcome == "ok", (end.error, end.remedy)
 
@@ -281,3 +282,31 @@ async def test_a_reissue_fails_while_the_ca_is_unavailable_and_succeeds_later(de
     await asyncio.sleep(30)
     await user.deploy()
     await user.expect_healthy()
+
+
+@with_deployed_copy(BESU)
+async def test_an_accepted_loss_is_not_awaited_after_another_node_was_removed(deployed):
+    validators = User(deployed, "east", "port-bes")
+    user = User(deployed, "east", "ferry-bes")
+    before = await read_keys_and_volumes(user)
+    await delete(validators, "secret/besu-node-validator-2-keys pod/besu-node-validator-2-0")
+    await delete(user, f"secret/{MEMBER}-keys pod/{MEMBER}-0")
+    await deploy(user, "member-ferry-1 besu-node-validator-2-keys")
+    changed = {name for _, name in await list_changed(user, before)}
+    assert changed == {"besu-node-validator-2-keys", f"{MEMBER}-keys", f"data-{MEMBER}-0"}
+
+
+@pytest.mark.repeated
+@with_deployed_copy("besu-one-cluster")
+async def test_two_lost_keys_of_one_organization_get_their_own_advice_with_the_harmful_one_first(deployed):
+    user = User(deployed, "bevel-east", "supplychain-bes")
+    for node in ("validator-2", "member-supplychain-1"):
+        await delete(user, f"secret/besu-node-{node}-keys pod/besu-node-{node}-0")
+    await user.look(200)
+    roots = user.diagnosis.roots
+    consents = [re.search(r"--allow-destructive ([\w-]+)", root.remedy)[1] for root in roots]
+    assert consents == ["member-supplychain-1", "besu-node-validator-2-keys"]
+    assert describe_locations(roots[1:]) == "besu-node-validator-2-keys in east"
+    await deploy(user, " ".join(consents))
+    await user.look(30)
+    assert user.state.word == "Degraded"

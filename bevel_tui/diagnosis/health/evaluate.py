@@ -166,15 +166,26 @@ def _list_tolerated_nodes(shape: LedgerShape, health: Health) -> Iterator[NodeSt
         one.state for one in health.broken_links if one.link in {"pod", "program", *DISABLING} - {"ahead", "fork"}
     ]
     working = {state.node for state in health.nodes if state not in failed}
+    unexplained = set(health.blocked) - _list_without_access(shape, health)
     for state in failed:
         services = [service for service in shape.services if state.node in service.quorum.list_nodes()]
         may_stop_voting = state.node.role in VOTER_ROLES and health.is_consensus_down and not health.cuts
         may_block_clients = (
-            state.node.role == "validator" and state.node.organization in health.blocked and not health.cuts
+            state.node.role == "validator" and state.node.organization in unexplained and not health.cuts
         )
         is_needed = state in health.failed_nodes or may_stop_voting or may_block_clients
         if not is_needed and all(service.quorum.is_met(working) for service in services):
             yield state
+
+
+def _list_without_access(shape: LedgerShape, health: Health) -> set[str]:
+    """Return the organizations whose nodes for clients are down, which blocks them whatever their validators do."""
+    running = {state.node for state in health.nodes if state.state != "down"}
+    organizations: set[str] = set()
+    for service in shape.services:
+        if service.kind == "access" and not service.quorum.is_met(running):
+            organizations.update(node.organization for node in service.quorum.list_nodes())
+    return organizations
 
 
 def _evaluate_services(

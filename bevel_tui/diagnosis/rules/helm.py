@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import (
     ClusterItem,
@@ -227,7 +228,12 @@ def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckRes
         evidence=refusal.evidence,
         severity="error",
         # the details identify the affected keys or volumes
-        facts=Facts(problem=cause, details=refusal.evidence[:2], check_code=refusal.code or ""),
+        facts=Facts(
+            problem=cause,
+            details=refusal.evidence[:2],
+            check_code=refusal.code or "",
+            refused_secret=refusal.facts.get("secret", ""),
+        ),
     )
 
 
@@ -415,8 +421,11 @@ def _report_deleted_result(
     action = "run the Job again" if creator.kind == "Job" else "restart its pods"
     warning = f"Do not {action}, because doing so may generate a new key."
     command = bevel_tui_command(network)
+    facts = Facts(deleted_object=result.name)
     if own_refusals:
-        remedy = f"{own_refusals[0].remedy} {warning}"
+        refusal = next((each for each in own_refusals if each.facts.get("secret") == result.name), own_refusals[0])
+        facts = replace(facts, refused_secret=refusal.facts.get("secret", ""))
+        remedy = f"{refusal.remedy} {warning}"
         command = RESTORE_COMMAND
     elif result.key in step.reissues:
         remedy = (
@@ -431,4 +440,6 @@ def _report_deleted_result(
         )
         command = RESTORE_COMMAND
     cause = f"{title} in organization {step.organization} was deleted. It belongs to release {step.release}."
-    return creator.report("JOB-RESULT-GONE", cause, remedy, command=command, evidence=(f"{title} is missing",))
+    return creator.report(
+        "JOB-RESULT-GONE", cause, remedy, command=command, evidence=(f"{title} is missing",), facts=facts
+    )

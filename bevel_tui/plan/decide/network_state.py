@@ -65,6 +65,9 @@ def _describe_as_check(refusal: Refusal, network: str) -> CheckResult:
     code = _CODES.get(refusal.effect.action, "ledger-lost-organization")
     if refusal.effect.action == "begin-ledger" and refusal.effect.name != GENESIS:  # the backup is already restored
         code = "ledger-older-volumes"
+    facts = {"network": network, "organization": organization, "namespace": refusal.effect.namespace}
+    if "secret" in refusal.effect.words:
+        facts["secret"] = refusal.effect.words["secret"]
     return CheckResult(
         id="ledger-organizations",
         cluster=refusal.effect.cluster,
@@ -73,7 +76,7 @@ def _describe_as_check(refusal: Refusal, network: str) -> CheckResult:
         summary=refusal.fill(refusal.row.message).rstrip("."),
         code=code,
         evidence=(refusal.reason,),
-        facts={"network": network, "organization": organization, "namespace": refusal.effect.namespace},
+        facts=facts,
     ).with_advice(refusal.remedy)  # its commands already name the context and kubeconfig
 
 

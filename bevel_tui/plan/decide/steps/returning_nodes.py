@@ -13,7 +13,6 @@ from dataclasses import replace
 
 from bevel_tui.plan.decide import second_ledger
 from bevel_tui.plan.decide.decision import (
-    Decision,
     LedgerWait,
     LostResults,
     OrderersWithLostBlocks,
@@ -47,7 +46,7 @@ from bevel_tui.records.steps import ReleaseStep
 
 def plan_returns(proposal: Proposal) -> Proposal:
     """Record in the proposal what must happen before nodes can start without their previous data."""
-    decisions = _accept_lost_keys(proposal)
+    decisions = dict(proposal.decisions)
     starts = second_ledger.find_voter_starts(proposal)
     backup_time = _find_rewind_time(proposal, starts.verdicts)
     undone_jobs = _find_undone_jobs(proposal, backup_time) if backup_time else {}
@@ -72,17 +71,6 @@ def plan_returns(proposal: Proposal) -> Proposal:
     )
     effects = (*proposal.effects, *second_ledger.announce_starts(proposal, starts))
     return replace(proposal, decisions=decisions, returning=returning, effects=effects)
-
-
-def _accept_lost_keys(proposal: Proposal) -> dict[str, Decision]:
-    """Return the decisions, adjusted so that the run does not wait for Secrets that the user accepts as lost."""
-    decisions = dict(proposal.decisions)
-    allowed = proposal.command.allowed
-    for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
-        is_accepted = any(product.ref.kind == "Secret" and product.ref.name in allowed for product in step.produces)
-        if decision.action == "none" and is_accepted:
-            decisions[step.id] = replace(decision, ready=True)
-    return decisions
 
 
 def _find_undone_jobs(proposal: Proposal, backup_time: str) -> dict[str, tuple[str, ...]]:

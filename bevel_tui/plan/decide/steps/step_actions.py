@@ -58,11 +58,19 @@ def add_decisions(proposal: Proposal, only: str | None = None) -> Proposal:
     decisions = _decide_steps(proposal, steps, kept)
     skipped = set(proposal.skipped)
     for step in steps:
+        if _has_accepted_loss(proposal, step) and decisions[step.id].action == "none":
+            decisions[step.id] = replace(decisions[step.id], ready=True)  # waiting cannot bring the Secret back
         if step.organization in proposal.command.left_alone and step.kind != "handoff" and step.id in decisions:
             if decisions[step.id].changes:
                 skipped.add(step.id)
             decisions[step.id] = NOTHING
     return replace(proposal, decisions=decisions, skipped=frozenset(skipped))
+
+
+def _has_accepted_loss(proposal: Proposal, step: Step) -> bool:
+    """Return whether a step's release produces a Secret that the user accepts as lost."""
+    products = step.produces if isinstance(step, ReleaseStep) else ()
+    return any(product.ref.kind == "Secret" and product.ref.name in proposal.command.allowed for product in products)
 
 
 def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[str, Decision]) -> dict[str, Decision]:
