@@ -18,7 +18,6 @@ _RELEASED: dict[str, str] = {
     "adopt.read": "r",
     "check.close": "escape,enter,q",
     "choice.back": "escape", "choice.clear": "backspace,delete", "choice.next": "right,space", "choice.open": "enter",
-    "choice.select": "space",
     "choice.previous": "left",
     "clusters.again": "ctrl+l", "clusters.use": "space",
     "connect.copy": "y",
@@ -62,7 +61,7 @@ _RELEASED: dict[str, str] = {
 }  # fmt: skip
 #: Bindings added or changed since 0.4. A user's keymap may already use these keys, in which case the keymap wins.
 _ADDED: dict[str, str] = {
-    "down": "j", "up": "k", "leave": "q", "start.open": "enter",
+    "down": "j", "up": "k", "leave": "q", "start.open": "enter", "choice.select": "space",
     "hosts.down": "down", "hosts.first": "home", "hosts.last": "end", "hosts.left": "left", "hosts.open": "enter",
     "hosts.page-down": "pagedown", "hosts.page-up": "pageup", "hosts.right": "right", "hosts.up": "up",
     "check.decline": "n", "choice.decline": "n,q", "copy.decline": "n,q", "dialog.decline": "n,q",
@@ -112,6 +111,7 @@ _ALTERNATIVES = (
     frozenset({"wizard.next", "wizard.deploy"}),
     frozenset({"dashboard.open", "dashboard.object", "hosts.open"}),
     frozenset({"dashboard.filter", "dashboard.root"}),
+    frozenset({"choice.next", "choice.select"}),
     frozenset({"down", "tree.down"}),
     frozenset({"up", "tree.up"}),
 )
