@@ -45,6 +45,8 @@ class Activities:
         self._running: list[tuple[str, float]] = []
         self._timer: asyncio.TimerHandle | None = None
         self._frame = 0
+        #: What quitting would interrupt, whichever screen is open
+        self.quit_warnings: list[str] = []
 
     @property
     def labels(self) -> list[str]:
@@ -92,6 +94,17 @@ def show_activity(app: App[Any], label: str) -> Iterator[None]:
     """Show `label`, such as "Reading the ledger", while the `with` block runs. `app` must be a `BevelApp`."""
     with cast("Any", app).activities.show(label):
         yield
+
+
+@contextmanager
+def warn_before_quitting(app: App[Any], warning: str) -> Iterator[None]:
+    """Make quitting ask for confirmation while the `with` block runs. `app` must be a `BevelApp`."""
+    warnings = cast("Any", app).activities.quit_warnings
+    warnings.append(warning)
+    try:
+        yield
+    finally:
+        warnings.remove(warning)
 
 
 def start_activity(

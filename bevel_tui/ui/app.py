@@ -351,10 +351,9 @@ class BevelApp(OrderedKeys):
         if self._quit_dialog in self.screen_stack:
             return
         running = [session for session in self.sessions if session.running]
+        warnings = [sentence for screen in self.screen_stack for sentence in _list_quit_warnings(screen, running)]
         # Several screens share the wizard's answers, so remove duplicate warnings.
-        lost = list(
-            dict.fromkeys(sentence for screen in self.screen_stack for sentence in _list_quit_warnings(screen, running))
-        )
+        lost = list(dict.fromkeys((*self.activities.quit_warnings, *warnings)))
         if running:
             self._confirm_stopping_runs(running, lost)
         elif lost:

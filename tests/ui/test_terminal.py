@@ -68,7 +68,7 @@ def break_and_repair(screen: Terminal) -> None:
     screen.keys("1", "Enter")
     screen.wait("Finding", "a Actions")
     screen.keys("a")
-    screen.wait("Reinstall release carrier/validator-carrier-2?")
+    screen.wait("Repair release carrier/validator-carrier-2?")
     screen.keys("d")
     screen.wait("The network is deployed and reachable")
     screen.keys("Escape")

@@ -143,7 +143,7 @@ class _SelectedObject:
         if network is not None:
             yield self._make_action(
                 kind="retry-release",
-                title=f"Reinstall release {subject}?",
+                title=f"Repair release {subject}?",
                 subject=subject,
                 effect=_describe_deployment(self.snapshot, network),
                 command=bevel_tui_command(network),

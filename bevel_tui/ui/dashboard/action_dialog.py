@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
@@ -14,7 +15,7 @@ from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.ui.activity import start_activity
+from bevel_tui.ui.activity import start_activity, warn_before_quitting
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
 from bevel_tui.ui.widgets.dialog import (
     CLOSE,
@@ -39,6 +40,7 @@ _MANAGED_VERBS = frozenset({"renew", "restore", "close"})
 #: The width of a dialog's text, leaving room for a scroll bar
 _TEXT_WIDTH = 68
 
+_QUIT_WARNING = "A repair is still running. Quitting may leave it unfinished."
 _NO_ACTIVE_RUN = """\
 No run is active in this terminal.
 To extend the time limit of a run in another terminal, press x there.
@@ -108,10 +110,12 @@ async def _run_actions(
 ) -> None:
     repair = source.describe_repair(actions, subjects)
     for action in actions:
-        result = await source.act(action)
+        is_repair = action.kind != "rerun-checks"
+        with warn_before_quitting(app, _QUIT_WARNING) if is_repair else nullcontext():
+            result = await source.act(action)
         if not result.ok or len(actions) == 1:
             app.notify(clean(result.message), severity="information" if result.ok else "error")
-        if action.kind != "rerun-checks":
+        if is_repair:
             source.follow_repair(repair, "" if result.ok else result.message)
         if not result.ok:
             return

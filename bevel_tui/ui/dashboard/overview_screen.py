@@ -134,10 +134,6 @@ class DashboardScreen(NetworkScreen):
             self._select_tab()
             self._confirm_recoveries()
 
-    def unsaved(self) -> str | None:
-        """Warn that quitting would interrupt a repair."""
-        return "A repair is still running. Quitting may leave it unfinished." if self.source.is_acting else None
-
     def _confirm_recoveries(self) -> None:
         """Query the nodes once when the pulse sees a stopped chain move, instead of waiting for the next round."""
         watch = self.source.watch

@@ -57,7 +57,7 @@ REDRAW_PERIOD = 0.25
 ACTION_KINDS = {
     "restart-pod": ("Pod", "Restart the pod"),
     "rerun-job": ("Job", "Rerun the Job"),
-    "retry-release": ("Release", "Reinstall the release"),
+    "retry-release": ("Release", "Repair the release"),
     "rollback": ("Release", "Roll back"),
     "put-back": ("Release", "Undo manual changes"),
     "rerun-checks": ("Ledger", "Rerun the checks"),
@@ -227,14 +227,9 @@ class SnapshotSource:
         return [*causes, *warnings.values()]
 
     @property
-    def is_acting(self) -> bool:
-        """Whether this dashboard is applying a repair."""
-        return bool(self._running_repairs)
-
-    @property
     def is_repair_running(self) -> bool:
         """Whether this dashboard, or anybody's run, is changing a network that has an incident."""
-        return self.is_acting or any(one.onset and one.is_changing for one in self.situations.values())
+        return bool(self._running_repairs) or any(one.onset and one.is_changing for one in self.situations.values())
 
     def list_resumed_chains(self) -> set[tuple[str, int]]:
         """Return the network and last block of each chain that counts as stopped, although the pulse has a newer block."""
@@ -286,6 +281,9 @@ class SnapshotSource:
         state = self.states.get(self._repair.network)
         # The time to recover starts when the run ends.
         if state is not None and self.situations[self._repair.network].is_changing:
+            if previous is not None and previous.state == "ok":  # a later run says nothing about this repair
+                self._repair = self.repair_outcome = None
+                return
             self._repair = replace(self._repair, applied_at=now)
             self._repair_expires = now + _REPAIR_LIFETIME
         outcome = evaluate_repair(self._repair, self.snapshot, self.diagnosis, state)

@@ -346,7 +346,7 @@ async def test_releases_of_argo_cd_are_named_and_not_changed() -> None:
         assert isinstance(pilot.app.screen, Dialog)
         shown = picture(pilot.app)
         assert "argocd app sync founder" in shown
-        assert "Reinstall" not in shown and "Do it" not in shown
+        assert "Repair" not in shown and "Do it" not in shown
 
 
 async def test_checks_are_asked_again() -> None:

@@ -12,6 +12,7 @@ from bevel_tui import api
 from bevel_tui.records.actions import ActionDone
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.snapshot_file import load
+from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.incident_tab import IncidentTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
 from bevel_tui.ui.dashboard.overview_tabs import OverviewTabs
@@ -127,13 +128,31 @@ async def test_a_new_block_during_an_outage_withdraws_the_fix_and_queries_the_no
         assert "New blocks are arriving" in picture(pilot.app) and "Redeploy" not in picture(pilot.app)
 
 
-async def test_the_repair_key_leads_to_an_unfinished_run_of_this_terminal(monkeypatch):
-    east, west = image_gone().clusters
+def add_lease(snapshot):
+    east, west = snapshot.clusters
     renewed = datetime.fromtimestamp(east.now, UTC).isoformat()
     lease = {
         "metadata": {"name": "bevel-tui-besu-two-clusters"},
         "spec": {"holderIdentity": "me", "renewTime": renewed},
     }
+    return replace(snapshot, clusters=(replace(east, objects={**east.objects, "Lease": (lease,)}), west))
+
+
+async def test_a_later_run_does_not_reopen_a_repair_that_worked():
+    played = Played(scaled_to_zero("validator-1"))
+    async with dashboard(played, (80, 24)) as (pilot, source):
+        roots = source.diagnosis.roots
+        source.follow_repair(source.describe_repair(source.actions(roots[0])[:1], roots))
+        repaired = replace(healthy(), taken=source.snapshot.taken + 20)
+        played.queue.put_nowait(repaired)
+        await drawn(pilot, source, 3)
+        assert source.repair_outcome.state == "ok"
+        played.queue.put_nowait(add_lease(repaired))
+        await drawn(pilot, source, 4)
+        assert source.repair_outcome is None
+
+
+async def test_the_repair_key_leads_to_an_unfinished_run_of_this_terminal(monkeypatch):
     played = Played(image_gone())
     async with dashboard(played, (80, 24)) as (pilot, source):
         run = SimpleNamespace(running=True)
@@ -141,8 +160,7 @@ async def test_the_repair_key_leads_to_an_unfinished_run_of_this_terminal(monkey
         with monkeypatch.context() as patch:
             patch.setattr(pilot.app, "sessions", [SimpleNamespace(running=False), run])
             patch.setattr(pilot.app, "show_run", shown.append)
-            east = replace(east, objects={**east.objects, "Lease": (lease,)})
-            played.queue.put_nowait(replace(image_gone(), clusters=(east, west)))
+            played.queue.put_nowait(add_lease(image_gone()))
             await drawn(pilot, source, 2)
             assert "a Show the run" in picture(pilot.app)
             await pilot.press("a")
@@ -153,11 +171,16 @@ async def test_quitting_asks_only_while_a_repair_runs(monkeypatch):
     result = asyncio.get_running_loop().create_future()
     monkeypatch.setattr(api, "act", lambda *_, **__: result)
     async with dashboard(Played(scaled_to_zero("validator-1")), (80, 24)) as (pilot, source):
-        repair = asyncio.create_task(source.act(source.actions(source.diagnosis.roots[0])[0]))
-        await pilot.press("2", "q")
+        await pilot.press("a")
+        await wait_for_text(pilot, "Do it")
+        await pilot.press("y")
+        await settle(pilot)
+        await pilot.app.switch_screen(BaseScreen())
+        await pilot.press("ctrl+q")
         await wait_for_text(pilot, "A repair is still running. Quitting may leave it unfinished.")
         await pilot.press("n")
         result.set_result(ActionDone(ok=True, message="Done."))
-        await repair
-        await pilot.press("q")
+        await settle(pilot)
+        assert not source.is_repair_running
+        await pilot.press("ctrl+q")
     assert pilot.app.return_value == 0
