@@ -291,6 +291,7 @@ async def test_an_accepted_loss_is_not_awaited_after_another_node_was_removed(de
     before = await read_keys_and_volumes(user)
     await delete(validators, "secret/besu-node-validator-2-keys pod/besu-node-validator-2-0")
     await delete(user, f"secret/{MEMBER}-keys pod/{MEMBER}-0")
+    await asyncio.sleep(30)  # until the old pod, which still has the key, is gone
     await deploy(user, "member-ferry-1 besu-node-validator-2-keys")
     changed = {name for _, name in await list_changed(user, before)}
     assert changed == {"besu-node-validator-2-keys", f"{MEMBER}-keys", f"data-{MEMBER}-0"}
@@ -310,3 +311,21 @@ async def test_two_lost_keys_of_one_organization_get_their_own_advice_with_the_h
     await deploy(user, " ".join(consents))
     await user.look(30)
     assert user.state.word == "Degraded"
+
+
+@with_deployed_copy(FABRIC)
+async def test_a_peer_without_its_volume_rejoins_after_a_dead_runs_lease_is_taken_over(deployed):
+    user = User(deployed, "east", "ferry-net")
+    await delete(user, f"pvc/datadir-{PEER} pod/{PEER}")
+    await asyncio.sleep(60)
+    metadata = {"name": "bevel-tui-harbour", "namespace": "bevel-tui"}
+    spec = {
+        "holderIdentity": "ci@runner:1:killed",
+        "leaseDurationSeconds": 15,
+        "renewTime": "2020-01-01T00:00:00.000000Z",
+    }
+    await user.site.client.create(
+        {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata, "spec": spec}
+    )
+    await deploy(user)
+    await user.expect_healthy()

@@ -175,7 +175,7 @@ async def test_quitting_asks_only_while_a_repair_runs(monkeypatch):
         await wait_for_text(pilot, "Do it")
         await pilot.press("y")
         await settle(pilot)
-        await pilot.app.switch_screen(BaseScreen())
+        await pilot.app.push_screen(BaseScreen())
         await pilot.press("ctrl+q")
         await wait_for_text(pilot, "A repair is still running. Quitting may leave it unfinished.")
         await pilot.press("n")
