@@ -1,6 +1,6 @@
 """Peak resident memory of bevel-tui with 8 clusters (aim: below 200 MB), and the cost of the dashboard. Linux only.
 
-    python benchmarks/memory.py [besu|fabric] [--dashboard-only]
+    python benchmarks/memory.py [besu|fabric] [--dashboard-only] [--minutes N]
 
 `bevel-tui sandbox up` runs the simulated clusters in a separate process, which does not count. The network has one
 organization in each cluster. The benchmark runs three real commands: a headless deployment, the dashboard of that
@@ -147,13 +147,14 @@ def measure_command(
     environment: dict[str, str],
     is_done: Callable[[int], bool],
     program: tuple[str, ...] = PROGRAM,
+    timeout: float = TIMEOUT_SECONDS,
 ) -> Peaks:
     """Run bevel-tui on a pseudo-terminal until it exits. Press Ctrl+Q when `is_done(pid)`. Exits if the command fails."""
     controller, terminal = pty.openpty()
     termios.tcsetwinsize(terminal, TERMINAL_SIZE)
     peaks = Peaks()
     last_output = b""
-    deadline = time.monotonic() + TIMEOUT_SECONDS
+    deadline = time.monotonic() + timeout
     process = subprocess.Popen(
         [*program, *arguments], env=environment, stdin=terminal, stdout=terminal, stderr=terminal
     )
@@ -241,17 +242,35 @@ def measure_dashboards(preset: str, environment: dict[str, str]) -> None:
     measure_dashboard("dashboard, traffic", preset, environment)
 
 
+def measure_long_session(preset: str, environment: dict[str, str], minutes: int) -> None:
+    """Print the dashboard's peak memory after each minute, while a client writes."""
+    asyncio.run(start_client(api.load(preset), environment["KUBECONFIG"]))
+    started = time.monotonic()
+    pending = list(range(1, minutes + 1))
+
+    def is_done(pid: int) -> bool:
+        if pending and time.monotonic() - started > 60 * pending[0]:
+            print(f"minute {pending.pop(0):3} {read_size(pid, 'status', 'VmHWM'):6.1f} MB (aim {AIM_MB})", flush=True)
+        return not pending
+
+    measure_command(["dashboard", "--preset", preset], environment, is_done, timeout=TIMEOUT_SECONDS + 60 * minutes)
+
+
 def main() -> None:
     """Print the figures."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("platform", nargs="?", default="besu", choices=["besu", "fabric"])
     parser.add_argument("--dashboard-only", action="store_true", help="skip the deployment screen")
+    parser.add_argument("--minutes", type=int, help="only follow the memory of one dashboard for this long")
     given = parser.parse_args()
     with tempfile.TemporaryDirectory() as root:
         folder = Path(root, "headless")
         with start_clusters(folder, given.platform) as environment:
             deploy = ["deploy", "--preset", str(folder / "preset.yaml"), "--yes", "-o", "plain"]
             print_peaks("headless deployment", measure_command(deploy, environment, lambda _: False))
+            if given.minutes:
+                measure_long_session(str(folder / "preset.yaml"), environment, given.minutes)
+                return
             measure_dashboards(str(folder / "preset.yaml"), environment)
         if given.dashboard_only:
             return
