@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -27,6 +28,7 @@ if TYPE_CHECKING:
 
 #: Interval between rounds of reachability checks, in seconds.
 PROBE = 30.0
+_SKIPPED_CHECKS = "There are other faults, so the run skips its checks. The dashboard shows whether the repair worked."
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -128,6 +130,9 @@ def build_screen(
         network = source.network(name)
         if network is not None:
             options = make_options(shown=shown.pop(name, None))
+            if source.has_several_causes(name):
+                # Another fault would fail the run's checks, and the run would then block that fault's repair.
+                options = replace(options, check=False)
             deployment = Deployment(network=network, options=options, rehearsal=rehearsal, is_stored=True)
             dashboard.app.push_screen(DeployScreen(deployment))
 
@@ -138,7 +143,8 @@ def build_screen(
             return ["None of the reachable clusters stores the preset, so there is nothing to deploy."]
         result = await api.preview(deployed, make_options(journal=False))
         shown[name] = result.shown
-        return list_preview_lines(name, result)
+        notes = [_SKIPPED_CHECKS] if source.has_several_causes(name) else []
+        return [*list_preview_lines(name, result), *notes]
 
     def watch(network: Network) -> DashboardScreen:
         new_watching = api.watch([network], kubeconfig=kubeconfig, probe=probe)

@@ -132,6 +132,12 @@ class RouteChecker:
             remedy = (
                 Remedy("Find out why the Service's pods are not ready: ") + kubectl(planned.namespace, "get pods") + "."
             )
+            if not waiting:
+                remedy = (
+                    Remedy("Check that the pods exist, and that their labels match the Service's selector: ")
+                    + kubectl(planned.namespace, "get pods --show-labels")
+                    + "."
+                )
             return _make_failure("route-nobody-ready", summary, run, (fact,), remedy)
         pods = "1 ready pod" if len(ready) == 1 else f"{len(ready)} ready pods"
         return CheckOutcome("ok", f"Service {service_name} has {pods}", (f"ready: {', '.join(ready)}",))

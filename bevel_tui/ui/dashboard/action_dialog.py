@@ -17,6 +17,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.ui.activity import start_activity, warn_before_quitting
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
+from bevel_tui.ui.deployment.session import get_host
 from bevel_tui.ui.widgets.dialog import (
     CLOSE,
     NOT_NOW,
@@ -200,6 +201,17 @@ def _confirm_action(
     if command:
         text += "\n\nEquivalent command:\n" + _wrap_command(command)
     show_choice_dialog(screen.app, clean(action.title), text, NOT_NOW, make_yes_button("Do it", start, alias="d"))
+
+
+def offer_ending_run(screen: Screen[None], run: Session) -> None:
+    """Offer to end a run that waits for a retry, because no other repair can start while it holds the Leases."""
+    show_choice_dialog(
+        screen.app,
+        "End the failed run?",
+        clean(f"The {run.title} is waiting for a retry, which blocks other repairs. Ending it keeps what it has done."),
+        DialogButton("s", "Show the run", partial(get_host(screen.app).show_run, run)),
+        make_yes_button("End the run", run.control.finish),
+    )
 
 
 def extend_run(screen: Screen[None], source: SnapshotSource, runs: Sequence[Session]) -> None:

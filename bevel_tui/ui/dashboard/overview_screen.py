@@ -20,7 +20,13 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.dashboard import jump_targets
-from bevel_tui.ui.dashboard.action_dialog import confirm_fixes, find_managed_verb, list_common_fixes, offer_actions
+from bevel_tui.ui.dashboard.action_dialog import (
+    confirm_fixes,
+    find_managed_verb,
+    list_common_fixes,
+    offer_actions,
+    offer_ending_run,
+)
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, subject_of
 from bevel_tui.ui.dashboard.changes_tab import ChangesTab
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
@@ -404,7 +410,9 @@ class DashboardScreen(NetworkScreen):
         group = row.chain.roots if row and target and self._tabs.current == "findings" else ()
         fixes = list_common_fixes(self.source, group) if group and not find_managed_verb(group[0]) else []
         run = self._find_own_run()
-        if run is not None:
+        if run is not None and run.view.held:
+            offer_ending_run(self, run)
+        elif run is not None:
             get_host(self.app).show_run(run)
         elif isinstance(target, Finding) and self.source.is_repair_running:
             self.notify("Wait until the repair or run that is under way has finished.")

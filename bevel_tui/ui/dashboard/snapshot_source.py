@@ -217,6 +217,10 @@ class SnapshotSource:
         """Whether any network has an open incident, or anything other than mere warnings to explain."""
         return any(one.has_incident for one in self.situations.values())
 
+    def has_several_causes(self, network: str) -> bool:
+        """Return whether a network has independent faults, so that one repair may not make it healthy."""
+        return network in self.situations and len(self.situations[network].causes) > 1
+
     def list_chains(self) -> list[tuple[Situation | None, CausalChain]]:
         """Return each chain with its network's situation: outages first, then other causes, then warnings."""
         if self.snapshot is not None and not self.situations:
@@ -279,11 +283,11 @@ class SnapshotSource:
         now = self.snapshot.taken
         previous = self.repair_outcome
         state = self.states.get(self._repair.network)
+        if previous and previous.state == "ok" and self._is_superseded(self._repair):
+            self._repair = self.repair_outcome = None
+            return
         # The time to recover starts when the run ends.
         if state is not None and self.situations[self._repair.network].is_changing:
-            if previous is not None and previous.state == "ok":  # a later run says nothing about this repair
-                self._repair = self.repair_outcome = None
-                return
             self._repair = replace(self._repair, applied_at=now)
             self._repair_expires = now + _REPAIR_LIFETIME
         outcome = evaluate_repair(self._repair, self.snapshot, self.diagnosis, state)
@@ -299,6 +303,15 @@ class SnapshotSource:
             self._repair = self.repair_outcome = None
         is_open = outcome.state == "waiting"
         self._repairing = (self._repair.cluster, self._repair.namespace) if self._repair and is_open else None
+
+    def _is_superseded(self, repair: AppliedRepair) -> bool:
+        """Return whether a later run or another fault has begun, about which a repair's success says nothing."""
+        situation = self.situations.get(repair.network)
+        if situation is None:
+            return False
+        has_returned = any(finding.id in repair.targets for finding in self.diagnosis.findings)
+        is_new_incident = situation.onset is not None and situation.healthy_at > repair.applied_at
+        return situation.is_changing or (is_new_incident and not has_returned)
 
     @property
     def has_nodes(self) -> bool:

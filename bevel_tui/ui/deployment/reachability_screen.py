@@ -105,9 +105,9 @@ class ReachScreen(ReachabilityScreen):
     """Shows a run's reachability checks as their results arrive."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("w", "watch", "Dashboard", id="reach.watch", tooltip="Watch the deployed network"),
         Binding("r", "recheck", "Check again", id="reach.again", tooltip="Rerun all checks, including from pods"),
         Binding("o", "connect", "Connect", id="reach.connect", tooltip="Show how to connect an application"),
-        Binding("w", "watch", "Dashboard", id="reach.watch", tooltip="Watch the deployed network"),
         Binding("escape", "back", "Back", id="back", tooltip="Go back to the deployment"),
         Binding("u", "problems", "Problems", id="reach.problems", tooltip="Show only problems, or all hosts"),
         Binding("v", "every", "All checks", id="reach.all", tooltip="List every check"),

@@ -25,6 +25,7 @@ from bevel_tui.views.situation.causes import MarkedCause, is_expected
 from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, QuorumMeter, Situation
 from bevel_tui.views.situation.node_marks import is_about_node
 from bevel_tui.views.situation.periods import convert_time, find_failure_time
+from bevel_tui.views.situation.place_marks import list_closed_clusters
 from bevel_tui.views.state_labels import CAUSE, SUSPECT
 
 #: findings about these kinds only repeat that a node does not respond
@@ -118,6 +119,9 @@ def _follow_cause(
     reaches_ledger = any(finding.kind == "Ledger" for finding in (root, *consequences))
     is_harmful = reaches_ledger or any(node.name in needed for node in nodes)
     is_harmless = health.answer == "yes" and not health.blocked
+    closed = list_closed_clusters(situation.places)
+    if is_harmless and closed and root.cluster not in closed:
+        return  # the doubt about that cluster's clients belongs to its own cause
     if situation.state.is_about_ledger and (is_harmful or is_harmless):
         yield from _describe_outcome(health, situation)
 

@@ -9,6 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from bevel_tui import api
+from bevel_tui.clusters.stop_pause_retry import RunControl
 from bevel_tui.records.actions import ActionDone
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.snapshot_file import load
@@ -16,6 +17,7 @@ from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.incident_tab import IncidentTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
 from bevel_tui.ui.dashboard.overview_tabs import OverviewTabs
+from bevel_tui.views.state import RunView
 from tests.stories import T0
 from tests.ui.dashboard.dashboard_driver import dashboard, drawn, text
 from tests.ui.dashboard.recorded import Played, cluster_dead, healthy, image_gone, scaled_to_zero
@@ -138,7 +140,8 @@ def add_lease(snapshot):
     return replace(snapshot, clusters=(replace(east, objects={**east.objects, "Lease": (lease,)}), west))
 
 
-async def test_a_later_run_does_not_reopen_a_repair_that_worked():
+@pytest.mark.parametrize("change", [add_lease, image_gone])
+async def test_a_later_run_or_fault_ends_the_note_about_a_repair_that_worked(change):
     played = Played(scaled_to_zero("validator-1"))
     async with dashboard(played, (80, 24)) as (pilot, source):
         roots = source.diagnosis.roots
@@ -147,7 +150,7 @@ async def test_a_later_run_does_not_reopen_a_repair_that_worked():
         played.queue.put_nowait(repaired)
         await drawn(pilot, source, 3)
         assert source.repair_outcome.state == "ok"
-        played.queue.put_nowait(add_lease(repaired))
+        played.queue.put_nowait(change(repaired))
         await drawn(pilot, source, 4)
         assert source.repair_outcome is None
 
@@ -155,7 +158,7 @@ async def test_a_later_run_does_not_reopen_a_repair_that_worked():
 async def test_the_repair_key_leads_to_an_unfinished_run_of_this_terminal(monkeypatch):
     played = Played(image_gone())
     async with dashboard(played, (80, 24)) as (pilot, source):
-        run = SimpleNamespace(running=True)
+        run = SimpleNamespace(running=True, title="deployment", view=RunView(), control=RunControl())
         shown = []
         with monkeypatch.context() as patch:
             patch.setattr(pilot.app, "sessions", [SimpleNamespace(running=False), run])
@@ -164,7 +167,13 @@ async def test_the_repair_key_leads_to_an_unfinished_run_of_this_terminal(monkey
             await drawn(pilot, source, 2)
             assert "a Show the run" in picture(pilot.app)
             await pilot.press("a")
+            run.view.held = ("east/check",)
+            await pilot.press("a")
+            await wait_for_text(pilot, "End the failed run?")
+            await pilot.press("y")
+            await settle(pilot)
         assert shown == [run]
+        assert [command.what for command in run.control.taken()] == ["finish"]
 
 
 async def test_quitting_asks_only_while_a_repair_runs(monkeypatch):
