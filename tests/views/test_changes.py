@@ -11,7 +11,7 @@ import pytest
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.findings import Diagnosis, Facts, Finding
 from bevel_tui.records.kubernetes.changed_objects import CREATED
 from bevel_tui.records.release_revision import read_modified_time
 from bevel_tui.records.snapshot import ChangedObject
@@ -246,3 +246,43 @@ def test_a_refusal_that_a_run_has_outdated_keeps_the_incident_open():
     watch = WatchedHistory(image_gone(), replace(healthy(), checks=(*healthy().checks, outdated)))
     assert watch.situation.state.name == "degraded"
     assert watch.play(healthy()) == [("ok", "The incident is resolved: the network is healthy.")]
+
+
+def report_log(**facts):
+    return Finding(
+        code="POD-LOG",
+        severity="error",
+        cause="A log line.",
+        remedy="",
+        cluster="east",
+        namespace="supplychain-bes",
+        kind="Pod",
+        name=POD,
+    ).with_facts(Facts(**facts))
+
+
+def list_cause_codes(watch):
+    return {root.code for chain in watch.situation.causes for root in chain.roots}
+
+
+def test_an_outages_symptom_does_not_replace_its_cause_during_the_repair():
+    east = lose_quorum().clusters[0]
+    repairing = change_east(lose_quorum(), objects={**east.objects, "Lease": (make_lease(east.now),)})
+    findings = (report_log(claim="no-leader"), *diagnose(lose_quorum()).findings)
+    watch = WatchedHistory(healthy(), lose_quorum())
+    watch.play(repairing, Diagnosis(findings=findings))
+    assert list_cause_codes(watch) == {"WL-ZERO"}
+
+
+def test_an_unrecognized_log_line_is_a_cause_only_a_minute_after_an_outage():
+    diagnosis = Diagnosis(findings=(report_log(is_from_ready_pod=True),))
+    watch = WatchedHistory(healthy(), lose_quorum())
+    watch.play(healthy(), diagnosis)
+    assert (watch.situation.state.name, list_cause_codes(watch), watch.situation.is_recovering) == (
+        "degraded",
+        set(),
+        True,
+    )
+    watch.now += 60
+    watch.play(healthy(), diagnosis)
+    assert (list_cause_codes(watch), watch.situation.is_recovering) == ({"POD-LOG"}, False)

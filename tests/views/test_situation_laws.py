@@ -174,6 +174,7 @@ def test_a_deleted_key_is_one_cause_and_fails_no_other_repair():
     assert len(situation.causes) == 1
     repair = AppliedRepair("peer0", "west", "carrier-net", "trade", snapshot.taken - 200, frozenset({"scaled"}))
     assert evaluate_repair(repair, snapshot, diagnose(snapshot), situation.state).state == "ok"
+    assert evaluate_repair(repair, snapshot, diagnose(snapshot), situation.state, is_recovering=True).state == "waiting"
 
 
 def test_an_outage_does_not_mark_another_network_in_the_same_clusters():

@@ -290,7 +290,8 @@ class SnapshotSource:
         if state is not None and self.situations[self._repair.network].is_changing:
             self._repair = replace(self._repair, applied_at=now)
             self._repair_expires = now + _REPAIR_LIFETIME
-        outcome = evaluate_repair(self._repair, self.snapshot, self.diagnosis, state)
+        is_recovering = state is not None and self.situations[self._repair.network].is_recovering
+        outcome = evaluate_repair(self._repair, self.snapshot, self.diagnosis, state, is_recovering=is_recovering)
         self.repair_outcome = outcome
         if previous is None or previous.state != outcome.state:
             self._repair_expires = now + (_SUCCESS_LIFETIME if outcome.state == "ok" else _REPAIR_LIFETIME)

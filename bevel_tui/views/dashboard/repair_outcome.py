@@ -66,9 +66,17 @@ def find_targets(diagnosis: Diagnosis, subjects: Sequence[Subject]) -> frozenset
 
 
 def evaluate_repair(
-    repair: AppliedRepair, snapshot: Snapshot, diagnosis: Diagnosis, state: NetworkState | None
+    repair: AppliedRepair,
+    snapshot: Snapshot,
+    diagnosis: Diagnosis,
+    state: NetworkState | None,
+    *,
+    is_recovering: bool = False,
 ) -> RepairOutcome:
-    """Return a repair's outcome so far. `state` is that of its network, or None if it belongs to no known network."""
+    """Return a repair's outcome so far. `state` is that of its network, or None if it belongs to no known network.
+
+    While the network `is_recovering`, its remaining findings are not other problems.
+    """
     if repair.error:
         return _describe_failure(repair, repair.error)
     unknown = RepairOutcome("waiting", f"Checking whether the repair of {repair.subject} worked.")
@@ -85,7 +93,8 @@ def evaluate_repair(
         return unknown
     if state is None or state.name == "running":
         return RepairOutcome("ok", f"The repair of {repair.subject} worked.")
-    if repair.targets and diagnosis.roots and state.name in ("degraded", "down", "unfinished"):
+    has_other_problems = bool(diagnosis.roots) and not is_recovering
+    if repair.targets and has_other_problems and state.name in ("degraded", "down", "unfinished"):
         return RepairOutcome("ok", f"The repair of {repair.subject} worked, but other problems remain.")
     return unknown
 

@@ -19,7 +19,13 @@ from bevel_tui.views.situation.model import CausalChain, ChainLink, PastIncident
 from bevel_tui.views.situation.node_marks import mark_nodes
 from bevel_tui.views.situation.periods import add_periods
 from bevel_tui.views.situation.place_marks import mark_clients, mark_links, mark_places
-from bevel_tui.views.situation.recovery import demote_symptoms, list_starting_nodes, remove_leases, verify_recovery
+from bevel_tui.views.situation.recovery import (
+    demote_symptoms,
+    is_outage_ending,
+    list_starting_nodes,
+    remove_leases,
+    verify_recovery,
+)
 
 
 def evaluate_situations(
@@ -45,7 +51,8 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
     starting = list_starting_nodes(snapshot, previous) if previous else []
     if previous:
         state = verify_recovery(state, snapshot, previous, starting)
-        diagnosis = demote_symptoms(snapshot, diagnosis, previous) if starting else diagnosis
+        if starting or is_outage_ending(health, snapshot.taken, previous, is_changing=is_changing):
+            diagnosis = demote_symptoms(snapshot, diagnosis, previous)
     causes = list(mark_causes(snapshot, diagnosis, network, state))
     nodes = tuple(mark_nodes(snapshot, diagnosis, network, causes))
     places = mark_places(snapshot, causes, nodes)

@@ -217,6 +217,11 @@ class Situation:
         return self.onset is not None or any(chain.roots for chain in self.causes)
 
     @property
+    def is_recovering(self) -> bool:
+        """Whether the open incident has nodes that are starting, or no cause left."""
+        return self.onset is not None and (bool(self.starting) or not any(chain.roots for chain in self.causes))
+
+    @property
     def open_outage(self) -> Outage | None:
         """The outage that has not been seen to end."""
         return self.outages[-1] if self.outages and self.outages[-1].end is None else None

@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.diagnosis.health.model import join_node_names
+from bevel_tui.diagnosis.health.model import Health, join_node_names
 from bevel_tui.diagnosis.refused_deployments import has_unlifted_refusal
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.relations.rollouts import STARTING
@@ -25,6 +25,8 @@ from bevel_tui.views.situation.periods import convert_time, find_height
 
 #: Kubernetes rounds its times down to whole seconds
 _ROUNDING = 1.0
+#: seconds after an outage in which checks that failed during it may not have been repeated yet
+_RECHECK_SECONDS = 60.0
 
 
 def remove_leases(snapshot: Snapshot) -> Snapshot:
@@ -76,8 +78,19 @@ def verify_recovery(
     return state
 
 
+def is_outage_ending(health: Health, now: float, previous: Situation, *, is_changing: bool) -> bool:
+    """Return whether a run is at work on an outage, or the ledger has just resumed without a confirmed fault."""
+    if previous.onset is None or not previous.outages:
+        return False
+    end = previous.outages[-1].end
+    if health.answer != "yes" or health.has_certain_fault:
+        return is_changing and end is None
+    resumed_at = end or previous.outages[-1].last_seen
+    return previous.onset.time <= resumed_at and now - resumed_at <= _RECHECK_SECONDS
+
+
 def demote_symptoms(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation) -> Diagnosis:
-    """Turn the new root findings that starting nodes explain into notes. They stay on the page, but are no causes."""
+    """Turn the new root findings that a recovery explains into notes. They stay on the page, but are no causes."""
     established = {root.id for chain in previous.causes for root in chain.roots if root.code != OUTAGE}
     findings = []
     for finding in diagnosis.findings:
