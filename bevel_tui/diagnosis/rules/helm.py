@@ -232,7 +232,7 @@ def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckRes
             problem=cause,
             details=refusal.evidence[:2],
             check_code=refusal.code or "",
-            refused_secret=refusal.facts.get("secret", ""),
+            refused_secret=refusal.facts.get("object", ""),
         ),
     )
 
@@ -423,8 +423,8 @@ def _report_deleted_result(
     command = bevel_tui_command(network)
     facts = Facts(deleted_object=result.name)
     if own_refusals:
-        refusal = next((each for each in own_refusals if each.facts.get("secret") == result.name), own_refusals[0])
-        facts = replace(facts, refused_secret=refusal.facts.get("secret", ""))
+        refusal = next((each for each in own_refusals if each.facts.get("object") == result.name), own_refusals[0])
+        facts = replace(facts, refused_secret=refusal.facts.get("object", ""))
         remedy = f"{refusal.remedy} {warning}"
         command = RESTORE_COMMAND
     elif result.key in step.reissues:

@@ -67,7 +67,7 @@ def _describe_as_check(refusal: Refusal, network: str) -> CheckResult:
         code = "ledger-older-volumes"
     facts = {"network": network, "organization": organization, "namespace": refusal.effect.namespace}
     if "secret" in refusal.effect.words:
-        facts["secret"] = refusal.effect.words["secret"]
+        facts["object"] = refusal.effect.words["secret"]
     return CheckResult(
         id="ledger-organizations",
         cluster=refusal.effect.cluster,
