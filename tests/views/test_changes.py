@@ -113,6 +113,14 @@ def test_a_fast_clock_on_this_machine_does_not_lengthen_an_outage():
     assert (snapshot.taken - situation.open_outage.start) // 60 in (8, 9)
 
 
+def test_readings_without_a_time_do_not_date_an_outage():
+    snapshot = replace(
+        lose_quorum(), ledgers=tuple(replace(one, block_age=600.0) for one in healthy().ledgers), checks=()
+    )
+    (situation,) = evaluate_situations(snapshot, diagnose(snapshot)).values()
+    assert situation.open_outage.start == snapshot.taken
+
+
 def test_unknown_neither_opens_nor_resolves_an_outage():
     watch = WatchedHistory(healthy(), unasked())
     assert (watch.situation.state.name, watch.situation.onset, watch.situation.outages) == ("unknown", None, ())

@@ -100,7 +100,8 @@ def _open_outage(current: Situation, previous: Situation, snapshot: Snapshot, ne
     if failed_at is not None and len(nodes) == len(names) and not may_have_voted:
         starts.append(max(failed_at, previous.worked_at))
     shape = read_shape(network.document)
-    block_times = [count.block_time for count in health.quorums if count.block_time is not None]
+    # A reading from an old snapshot has no time, which makes its block time negative.
+    block_times = [count.block_time for count in health.quorums if count.block_time and count.block_time > 0]
     has_blocks = bool(block_times and find_height(health))  # the genesis block's timestamp is arbitrary
     if health.is_consensus_down and has_blocks and shape and shape.metrics and shape.metrics.block_period:
         starts.append(max(block_times) + shape.metrics.longest_pause)
