@@ -1,8 +1,11 @@
 """Run a command in a container and stream its input and output, like `kubectl exec`.
 
 The WebSocket carries one channel per stream, identified by the first byte of each message [kubernetes:
-staging/src/k8s.io/apimachinery/pkg/util/remotecommand/constants.go]. Closing stdin requires protocol v5 (Kubernetes
-1.30), so commands that read input cannot rely on EOF and must know how many bytes to expect.
+staging/src/k8s.io/apimachinery/pkg/util/remotecommand/constants.go].
+
+Only protocol v4 is offered. With v5, a translator in the API server writes the status, and reports success even if the
+runtime's stream broke off, which happens on slow links [kubernetes: apiserver/pkg/util/proxy/streamtranslator.go]. v4
+cannot close stdin, so commands that read input cannot rely on EOF.
 """
 
 from __future__ import annotations
@@ -19,7 +22,7 @@ from bevel_tui.records.objects import JsonView
 if TYPE_CHECKING:
     import aiohttp
 
-_PROTOCOLS = ("v5.channel.k8s.io", "v4.channel.k8s.io")
+_PROTOCOLS = ("v4.channel.k8s.io",)
 _STDIN, _STDOUT, _STDERR, _ERROR = range(4)
 #: maximum size in bytes of a message to the server
 PIECE = 32 * 1024
