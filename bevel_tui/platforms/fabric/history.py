@@ -66,6 +66,13 @@ class ChannelHistory:
         """Return the orderers in a channel's configuration, as ``organization/release``."""
         return consenters_of_channel(channel, self.consenters, self.updates)
 
+    def has_changed_consenters(self, channel: str) -> bool:
+        """Return whether a channel's consenters may differ from those in its block 0, now or at any earlier time.
+
+        An update counts in every state, because an interrupted run may have submitted it.
+        """
+        return any(update.channel == channel and update.orderer for update in self.updates)
+
 
 def get_channel_history(recorded_state: PermanentFacts) -> ChannelHistory:
     """Return the channel history exactly as recorded, for planning. It is empty for a new network."""
