@@ -1,14 +1,25 @@
 """Reading the end of a chain from the files of a stopped node."""
 
+import json
+import random
 import struct
+from dataclasses import replace
 
 import pytest
 
+from bevel_tui.plan.observed import stored_positions
+from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.platforms.ethereum import stored_chains
+from bevel_tui.platforms.fabric.crc32c import compute_crc32c
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
-from bevel_tui.platforms.fabric.stored_chains import find_chains, read_last_block, read_last_entry
+from bevel_tui.platforms.fabric.raft_log import read_log_end
+from bevel_tui.platforms.fabric.stored_chains import find_chains, read_last_block
 from bevel_tui.protobuf import encode
+from bevel_tui.records.labels import RESTORED
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.ledgers.ethereum.database_log import encode_besu_log, encode_geth_log
+from bevel_tui.sandbox.ledgers.fabric.config_messages import encode_consensus_type
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 
 OLD, NEW = b"o" * 32, b"n" * 32
 SEGMENT = "0000000000000000-0000000000000000"
@@ -18,18 +29,32 @@ def prefix_length(data):
     return encode((1, data))[1:]
 
 
-def encode_block(number):
-    return prefix_length(encode((1, number))[1:] + prefix_length(NEW) + prefix_length(OLD) + b"transactions" * 30)
+def encode_block(number, config_number=0, envelope=b"transactions" * 30):
+    header = (encode((1, number))[1:] or b"\0") + prefix_length(NEW) + prefix_length(OLD)
+    signatures = encode((1, encode((1, encode((1, config_number))))))
+    return prefix_length(header + b"\1" + prefix_length(envelope) + b"\1" + prefix_length(signatures))
 
 
-def encode_record(kind, *fields):
-    record = encode((1, kind), (2, 12345), (3, encode(*fields)))
-    padding = -len(record) % 8
-    return len(record).to_bytes(7, "little") + bytes([padding and 0x80 | padding]) + record + bytes(padding)
+def encode_config_envelope(*hosts):
+    consensus = encode_consensus_type(Ledgers(), {f"{host}:443": "" for host in hosts})
+    config = encode((2, encode((2, encode((1, "Orderer"), (2, encode((3, consensus))))))))
+    return encode((1, encode((2, encode((1, config))))))
 
 
-def encode_entry(term, index):
-    return encode_record(2, (2, term), (3, index), (4, b"block"))
+def encode_log(*records):
+    """Encode a WAL file that continues the checksum of an earlier one."""
+    content = b""
+    checksum = 12345
+    for kind, data in ((4, b""), *records):
+        checksum = compute_crc32c(data, checksum)
+        record = encode((1, kind), (2, checksum), (3, data))
+        padding = -len(record) % 8
+        content += len(record).to_bytes(7, "little") + bytes([padding and 0x80 | padding]) + record + bytes(padding)
+    return content
+
+
+def make_entry(term, index):
+    return 2, encode((2, term), (3, index), (4, b"block" * 300))
 
 
 def test_half_written_block_does_not_count():
@@ -39,18 +64,77 @@ def test_half_written_block_does_not_count():
 
 
 @pytest.mark.parametrize(
-    ("tail", "expected"),
+    ("last", "expected"),
     [
-        pytest.param(bytes(100), (2, 9), id="preallocated"),
-        pytest.param(encode_entry(2, 10)[:12], (2, 9), id="torn"),
-        pytest.param(encode_record(3, (1, 7), (3, 9)), (2, 9), id="lost-election"),
-        pytest.param(encode_entry(3, 8), (3, 8), id="overwritten"),
-        pytest.param(encode_record(5, (1, 4), (2, 2)), (2, 9), id="own-snapshot"),
-        pytest.param(encode_record(5, (1, 40), (2, 3)), (3, 40), id="leader-snapshot"),
+        pytest.param((3, encode((1, 7), (3, 9))), (2, 9), id="lost-election"),
+        pytest.param(make_entry(3, 8), (3, 8), id="overwritten"),
+        pytest.param((5, encode((1, 4), (2, 2))), (2, 9), id="own-snapshot"),
+        pytest.param((5, encode((1, 40), (2, 3))), (3, 40), id="leader-snapshot"),
     ],
 )
-def test_end_of_raft_log(tail, expected):
-    assert read_last_entry(encode_entry(2, 8) + encode_entry(2, 9) + tail) == expected
+def test_end_of_raft_log(last, expected):
+    assert read_log_end(encode_log(make_entry(2, 8), make_entry(2, 9), last) + bytes(100)) == (expected, None)
+
+
+@pytest.mark.parametrize("intact", range(5))
+def test_raft_log_ends_before_a_sector_that_was_not_written(intact):
+    entries = [make_entry(2, index) for index in range(1, 6)]
+    offset = len(encode_log(*entries[:intact]))
+    content = bytearray(encode_log(*entries) + bytes(100))
+    content[offset + 512 : offset + 1024] = bytes(512)
+    assert read_log_end(bytes(content)) == ((2, intact) if intact else None, offset)
+
+
+def test_raft_log_that_is_cut_off_is_torn():
+    content = encode_log(make_entry(2, 8), make_entry(2, 9))
+    assert read_log_end(content[:-20]) == ((2, 8), len(encode_log(make_entry(2, 8))))
+
+
+def test_crc32c_of_long_data_equals_that_of_its_parts():
+    assert compute_crc32c(b"123456789") == 0xE3069283
+    data = random.Random(1).randbytes(200_001)
+    assert compute_crc32c(data, 7) == compute_crc32c(data[100_000:], compute_crc32c(data[:100_000], 7))
+
+
+@pytest.mark.parametrize("changed_at", range(1, 14))
+async def test_consenters_come_from_the_last_configuration_in_any_file(changed_at):
+    envelopes = {0: encode_config_envelope("one"), changed_at: encode_config_envelope("two", "one")}
+    files = {f"chains/main/blockfile_{index:06}": b"" for index in range(8)}
+    for number in range(14):
+        block = encode_block(number, changed_at if number >= changed_at else 0, envelopes.get(number, b"transaction"))
+        files[f"chains/main/blockfile_{number // 2:06}"] += block
+    paths_read = []
+
+    async def read(path):
+        paths_read.append(path)
+        return files[path]
+
+    assert await find_chains(files)["main"].read_configuration(read) == (changed_at, (("one", "one"), ("two", "two")))
+    assert len(paths_read) <= (3 if changed_at == 1 else 6)
+
+
+def test_peer_without_blocks_ends_at_the_snapshot_that_it_joined_from():
+    paths = [f"ledgersData/chains/chains/main/{name}" for name in ("blockfile_000000", "bootstrappingSnapshot.info")]
+    chain = find_chains(paths)["main"]
+    assert chain.block_files == tuple(paths)
+    assert chain.read_last_block(paths[1], encode((1, 70), (2, NEW), (3, OLD))) == (71, NEW.hex())
+    assert chain.read_configuration is None
+
+
+def read_annotation(text):
+    annotations = {RESTORED: "token", stored_positions.ANNOTATION: text}
+    return stored_positions.read_claim_positions(KubeObject({"metadata": {"annotations": annotations}}), [])
+
+
+def test_position_stored_by_0_9_0_has_unknown_consenters():
+    (position,) = read_annotation(json.dumps({"token": "token", "chains": {"main": [8, "ab", 2, 11]}})).values()
+    assert (position, position.consenters) == (ChainPosition(8, "ab", 2, 11), None)
+
+
+def test_annotation_keeps_consenters_tears_and_unreadable_chains():
+    main = replace(ChainPosition(8, "ab", 2, 11), tear=("a.wal", 64), config_block=3, consenters=(("key", "host"),))
+    positions = {"audit": ChainPosition(is_unreadable=True), "main": main}
+    assert repr(read_annotation(stored_positions.format_positions(positions, "token"))) == repr(positions)
 
 
 def test_channel_consists_of_its_own_blocks_log_and_snapshots():

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.kube.exec_streams import CommandFailed
 from bevel_tui.clusters.operation import evaluate_in
@@ -12,7 +15,7 @@ from bevel_tui.operations.volumes.volume_pod import VolumePod
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.stored_positions import Positions
-from bevel_tui.platforms.common.chain_files import ChainFiles, ChainPosition
+from bevel_tui.platforms.common.chain_files import ChainFiles, ChainPosition, FileReader
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.steps import ObjectRef
@@ -28,18 +31,30 @@ async def record_positions(pod: VolumePod, network: Network, claim_name: str, te
         return
     recorded = stored_positions.read_claim_positions(claim, workloads) or {}
     # an interrupted transfer has left only a part of these chains
-    positions = {channel: position for channel, position in recorded.items() if not position.height}
+    positions = {channel: position for channel, position in recorded.items() if position == ChainPosition()}
     try:
-        for channel, files in (await find_chains(pod, network, claim_name)).items():
-            if channel not in positions:
-                positions[channel] = await read_position(pod, claim_name, files)
+        chains = await find_chains(pod, network, claim_name)
     except (ValueError, CommandFailed) as error:
         await store_positions(pod, claim, None, token)
         tell(f"{claim_name}: the newest block is unknown ({error})")
         return
-    await store_positions(pod, claim, positions, token)
-    if positions:
-        tell(f"{claim_name}: ends at {stored_positions.describe_positions(positions)}")
+    for channel, files in chains.items():
+        if channel in positions:
+            continue
+        try:
+            positions[channel] = await _read_with_consenters(pod, claim_name, files)
+        except (ValueError, CommandFailed) as error:
+            positions[channel] = ChainPosition(is_unreadable=True)
+            block = f"the newest block of channel {channel}" if channel else "the newest block"
+            tell(f"{claim_name}: {block} is unknown ({error})")
+    readable = stored_positions.select_readable(positions)
+    await store_positions(pod, claim, None if positions and not readable else positions, token)
+    if readable:
+        tell(f"{claim_name}: ends at {stored_positions.describe_positions(readable)}")
+    for channel, position in readable.items():
+        if position.tear is not None:
+            path, offset = position.tear
+            tell(f"{claim_name}: the Raft log of channel {channel} is damaged from byte {offset} of {path}")
 
 
 async def read_claim(pod: VolumePod, name: str) -> tuple[KubeObject, Sequence[Workload]]:
@@ -66,17 +81,44 @@ async def find_chains(pod: VolumePod, network: Network, claim: str) -> Mapping[s
 
 
 async def read_position(pod: VolumePod, claim: str, files: ChainFiles) -> ChainPosition:
-    """Read the end of a chain from its newest files. Raises ValueError if they do not show it."""
+    """Read the end of a chain from its newest files, without the consenters. Raises ValueError if they do not show it."""
+    return await _read_end(files, partial(pod.read_file, claim))
+
+
+async def _read_with_consenters(pod: VolumePod, claim: str, files: ChainFiles) -> ChainPosition:
+    contents: dict[str, bytes] = {}
+
+    async def read_once(path: str) -> bytes:
+        if path not in files.block_files[:2]:  # only the newest files are needed twice, and each can have 64 MB
+            return await pod.read_file(claim, path)
+        if path not in contents:
+            contents[path] = await pod.read_file(claim, path)
+        return contents[path]
+
+    position = await _read_end(files, read_once)
+    if files.read_configuration is not None:
+        with suppress(ValueError, CommandFailed):  # the end of the chain is known without them
+            config_block, consenters = await files.read_configuration(read_once)
+            return replace(position, config_block=config_block, consenters=consenters)
+    return position
+
+
+async def _read_end(files: ChainFiles, read: FileReader) -> ChainPosition:
     block = None
     for path in files.block_files:
-        block = await asyncio.to_thread(files.read_last_block, path, await pod.read_file(claim, path))
+        block = await asyncio.to_thread(files.read_last_block, path, await read(path))
         if block:
             break
     if block is None and files.has_other_blocks:
         raise ValueError("the node did not store a block during its last run")
     entry = None
+    tear = None
     for path in files.raft_files:
-        entry = await asyncio.to_thread(files.read_last_entry, await pod.read_file(claim, path))
+        entry, torn_at = await asyncio.to_thread(files.read_log_end, await read(path))
+        if torn_at is not None:
+            tear = (path, torn_at)
         if entry:
             break
-    return ChainPosition(*(block or (0, "")), *(entry or (0, 0)))
+    height, last_hash = block or (0, "")
+    term, index = entry or (0, 0)
+    return ChainPosition(height, last_hash, term, index, tear)

@@ -9,7 +9,8 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
-from dataclasses import astuple
+from dataclasses import replace
+from typing import Any
 
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.observed_state import ObservedState
@@ -24,19 +25,35 @@ ANNOTATION = "bevel-tui.dev/chain-positions"
 Positions = Mapping[str, ChainPosition]
 
 
-def read_stored_positions(running: ObservedState, step: ReleaseStep) -> Positions | None:
-    """Return the positions in a node's volumes, or None if they are unknown or the node has no volume."""
-    claims = pair_claim_positions(running, step)
+def read_stored_positions(running: ObservedState, step: ReleaseStep, channel: str | None = None) -> Positions | None:
+    """Return the positions in a node's volumes, or None if they are unknown or the node has no volume.
+
+    A caller that only needs one `channel` should name it. Otherwise, any unreadable chain makes the result None, because
+    a missing entry means that the node has no block of that chain.
+    """
+    claims = _pair_recorded_positions(running, step)
     merged: dict[str, ChainPosition] = {}
     for _, positions in claims:
         if positions is None:
             return None
         merged.update(positions)
-    return merged if claims else None
+    if any(position.is_unreadable and channel in {name, None} for name, position in merged.items()):
+        return None
+    return select_readable(merged) if claims else None
 
 
 def pair_claim_positions(running: ObservedState, step: ReleaseStep) -> list[tuple[KubeObject, Positions | None]]:
-    """Return each of a node's claims with its positions. The list is empty for another operator's node."""
+    """Return each of a node's claims with its readable positions. The list is empty for another operator's node."""
+    pairs = _pair_recorded_positions(running, step)
+    return [(claim, None if positions is None else select_readable(positions)) for claim, positions in pairs]
+
+
+def select_readable(positions: Positions) -> Positions:
+    """Return the positions of the chains whose files could be read."""
+    return {channel: position for channel, position in positions.items() if not position.is_unreadable}
+
+
+def _pair_recorded_positions(running: ObservedState, step: ReleaseStep) -> list[tuple[KubeObject, Positions | None]]:
     pairs = []
     for ref in running.claims_of(step) if running.is_own(step) else ():
         claim = KubeObject(running.find(step.cluster, ref))
@@ -55,11 +72,25 @@ def read_claim_positions(claim: KubeObject, workloads: Iterable[Workload]) -> Po
     positions = {}
     try:
         document = json.loads(claim.annotations[ANNOTATION])
-        for channel, (height, last_hash, term, index) in document["chains"].items():
-            positions[channel] = ChainPosition(int(height), str(last_hash), int(term), int(index))
+        for channel, end in document["chains"].items():
+            positions[channel] = _parse_position(end, document.get("details", {}).get(channel, {}))
         return positions if document["token"] == token else None
     except (ValueError, KeyError, TypeError, AttributeError, OverflowError):
         return None
+
+
+def _parse_position(end: Any, details: Mapping[str, Any]) -> ChainPosition:
+    if end is None:
+        return ChainPosition(is_unreadable=True)
+    height, last_hash, term, index = end
+    position = ChainPosition(int(height), str(last_hash), int(term), int(index))
+    if "tear" in details:
+        path, offset = details["tear"]
+        position = replace(position, tear=(str(path), int(offset)))
+    if "consenters" in details:
+        consenters = tuple((str(key), str(host)) for key, host in details["consenters"])
+        position = replace(position, config_block=int(details["configBlock"]), consenters=consenters)
+    return position
 
 
 def read_idle_token(claim: KubeObject, workloads: Iterable[Workload]) -> str:
@@ -86,8 +117,18 @@ def can_record_positions(claim: KubeObject, workloads: Iterable[Workload]) -> bo
 
 def format_positions(positions: Positions, token: str) -> str:
     """Format the value of `ANNOTATION`. `token` is the claim's idle token from before its files were read."""
-    chains = {channel: astuple(position) for channel, position in sorted(positions.items())}
-    return json.dumps({"token": token, "chains": chains}, separators=(",", ":"))
+    chains: dict[str, object] = {}
+    details: dict[str, dict[str, object]] = {}  # kept apart, because version 0.9.0 expects four values for each chain
+    for channel, position in sorted(positions.items()):
+        end = (position.height, position.last_hash, position.term, position.index)
+        chains[channel] = None if position.is_unreadable else end
+        if position.tear is not None:
+            details.setdefault(channel, {}).update(tear=position.tear)
+        if position.consenters is not None:
+            details.setdefault(channel, {}).update(
+                configBlock=position.config_block or 0, consenters=position.consenters
+            )
+    return json.dumps({"token": token, "chains": chains, "details": details}, separators=(",", ":"))
 
 
 def describe_positions(positions: Positions) -> str:

@@ -79,6 +79,21 @@ def read_lists(channel: str, config: bytes) -> dict[str, dict[str, str]]:
     Raise KeyError if any is missing.
     """
     groups = _read_map(read_bytes(config, 2), _GROUPS)
+    policies = _read_map(groups["Application"], _POLICIES)
+    texts = {name: read_channel_policy(read_bytes(policy, 2)) for name, policy in policies.items()}
+    msps = map(_read_msp, _read_map(groups["Application"], _GROUPS).values())
+    return {
+        **{name_msp_list(channel, msp.id): msp.summarize() for msp in msps},
+        name_list(channel, "policies"): texts,
+        name_list(channel, "consenters"): read_consenters(config),
+        name_list(channel, "Application"): _list_organizations(groups["Application"]),
+        name_list(channel, "Orderer"): _list_organizations(groups["Orderer"]),
+    }
+
+
+def read_consenters(config: bytes) -> dict[str, str]:
+    """Return the hosts of a Config message's consenters, by the hash of their TLS keys. Raise KeyError if it has none."""
+    groups = _read_map(read_bytes(config, 2), _GROUPS)
     metadata = read_bytes(_read_map(groups["Orderer"], _VALUES)["ConsensusType"], 2, 2)
     consenters = {}
     for consenter in read_fields(metadata)[1]:
@@ -87,16 +102,7 @@ def read_lists(channel: str, config: bytes) -> dict[str, dict[str, str]]:
             consenters[hash_public_key(read_bytes(consenter, 4))] = host
         except ValueError:
             consenters[host] = host
-    policies = _read_map(groups["Application"], _POLICIES)
-    texts = {name: read_channel_policy(read_bytes(policy, 2)) for name, policy in policies.items()}
-    msps = map(_read_msp, _read_map(groups["Application"], _GROUPS).values())
-    return {
-        **{name_msp_list(channel, msp.id): msp.summarize() for msp in msps},
-        name_list(channel, "policies"): texts,
-        name_list(channel, "consenters"): consenters,
-        name_list(channel, "Application"): _list_organizations(groups["Application"]),
-        name_list(channel, "Orderer"): _list_organizations(groups["Orderer"]),
-    }
+    return consenters
 
 
 def _list_organizations(group: bytes) -> dict[str, str]:

@@ -6,22 +6,26 @@ ID by its certificate, so nothing in these files is specific to one orderer [fab
 
 from __future__ import annotations
 
+import asyncio
 import posixpath
 import re
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Sequence
+from functools import partial
 
-from bevel_tui.platforms.common.chain_files import ChainFiles
-from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
-from bevel_tui.protobuf import decode_bytes, decode_varint, read_bytes, read_number
+from bevel_tui.platforms.common.chain_files import ChainFiles, Consenters, FileReader
+from bevel_tui.platforms.fabric import block_files
+from bevel_tui.platforms.fabric.member_reader import read_consenters
+from bevel_tui.platforms.fabric.raft_log import read_log_end
+from bevel_tui.protobuf import read_bytes, read_number
 from bevel_tui.records.network import Network
 
 _BLOCK_FILE = re.compile(r"(?:.+/)?chains/([^/]+)/blockfile_\d+")
 _RAFT_FILE = re.compile(r".+/([^/]+)/[0-9a-f]{16}-[0-9a-f]{16}\.wal")
 _SNAPSHOT_FILE = re.compile(r".+/([^/]+)/[0-9a-f]{16}-[0-9a-f]{16}\.snap")
-#: record types [etcd: wal/wal.go]
-_ENTRY = 2
-_SNAPSHOT = 5
+#: describes the block that a peer's ledger starts after, if it joined from a snapshot [fabric: blkstorage/storage.proto]
+_SNAPSHOT_INFO = "bootstrappingSnapshot.info"
+_PEER_DIRECTORY = re.compile(r"(?:.+/)?chains/chains/[^/]+")
 
 
 def can_transfer(network: Network) -> bool:
@@ -34,15 +38,17 @@ def find_chains(paths: Collection[str]) -> dict[str, ChainFiles]:
     raft_files = _group_by_channel(_RAFT_FILE, paths)
     snapshots = _group_by_channel(_SNAPSHOT_FILE, paths)
     chains = {}
-    for channel, block_files in _group_by_channel(_BLOCK_FILE, paths).items():
-        files = (*block_files, *snapshots[channel], *raft_files[channel])
+    for channel, newest_first in _group_by_channel(_BLOCK_FILE, paths).items():
+        files = (*newest_first, *snapshots[channel], *raft_files[channel])
         directories = tuple(dict.fromkeys(map(posixpath.dirname, files)))
+        is_orderer = bool(raft_files[channel]) or not _PEER_DIRECTORY.fullmatch(directories[0])
+        snapshot_info = f"{directories[0]}/{_SNAPSHOT_INFO}"
         chains[channel] = ChainFiles(
-            block_files=tuple(block_files),
+            block_files=(*newest_first, snapshot_info) if snapshot_info in paths else tuple(newest_first),
             read_last_block=read_last_block,
-            has_other_blocks=f"{directories[0]}/bootstrappingSnapshot.info" in paths,
             raft_files=tuple(raft_files[channel]),
-            read_last_entry=read_last_entry,
+            read_log_end=read_log_end,
+            read_configuration=partial(_read_configuration, newest_first) if is_orderer else None,
             paths=directories,
             derived_paths=(posixpath.normpath(f"{directories[0]}/../../index"),),
         )
@@ -59,44 +65,52 @@ def _group_by_channel(pattern: re.Pattern[str], paths: Iterable[str]) -> default
 
 
 def read_last_block(path: str, content: bytes) -> tuple[int, str] | None:
-    """Return the height and header hash of a block file's last block [fabric: blkstorage/block_serialization.go]."""
-    block = None
-    offset = 0
-    while offset < len(content):
-        try:
-            block, offset = decode_bytes(content, offset)
-        except ValueError:  # the node also discards a block that it was killed while writing
-            break
-    if block is None:
+    """Return the height and header hash at the end of a block file, or of the snapshot that a peer joined from."""
+    if posixpath.basename(path) == _SNAPSHOT_INFO:
+        last_hash = read_bytes(content, 2)
+        if len(last_hash) != block_files.HASH_SIZE:
+            raise ValueError(f"{path} does not contain a block hash")
+        return read_number(content, 1) + 1, last_hash.hex()
+    blocks = block_files.split_blocks(content)
+    if not blocks:
         return None
-    number, offset = decode_varint(block, 0)
-    data_hash, offset = decode_bytes(block, offset)
-    previous_hash, _ = decode_bytes(block, offset)
-    if len(data_hash) != 32:
-        raise ValueError(f"{path} does not end with a block")
-    return number + 1, hash_header(number, previous_hash, data_hash)
+    try:
+        last = block_files.parse_block(blocks[-1])
+    except ValueError:
+        raise ValueError(f"{path} does not end with a block") from None
+    return last.number + 1, last.header_hash
 
 
-def read_last_entry(content: bytes) -> tuple[int, int] | None:
-    """Return the term and index at which a WAL file ends [etcd: wal/walpb/record.proto, raft/raftpb/raft.proto]."""
-    last = None
-    for record in _split_records(content):
-        kind = read_number(record, 1)
-        data = read_bytes(record, 3)
-        if kind == _ENTRY:  # a new leader's entry replaces all entries from its index on
-            last = read_number(data, 2), read_number(data, 3)
-        elif kind == _SNAPSHOT and last is not None:  # one from the leader is ahead of the node's own entries
-            last = max(last, (read_number(data, 2), read_number(data, 1)))
-    return last
+async def _read_configuration(newest_first: Sequence[str], read: FileReader) -> tuple[int, Consenters]:
+    """Find the configuration block that the last block refers to. Raises ValueError if the files do not contain it."""
+    paths = list(newest_first)
+    blocks: list[bytes] = []
+    while paths and not blocks:
+        blocks = await asyncio.to_thread(block_files.split_blocks, await read(paths.pop(0)))
+    if not blocks:
+        raise ValueError("the channel has no block")
+    number = block_files.parse_block(blocks[-1]).config_number
+    if number < block_files.parse_block(blocks[0]).number:
+        blocks = await _search_files(paths, number, read)
+    index = number - block_files.parse_block(blocks[0]).number
+    try:
+        consenters = read_consenters(block_files.parse_block(blocks[index]).config)
+    except LookupError:
+        raise ValueError(f"block {number} does not list any consenters") from None
+    return number, tuple(sorted(consenters.items()))
 
 
-def _split_records(content: bytes) -> Iterator[bytes]:
-    """Yield the records before the zeros that a WAL file is preallocated with [etcd: wal/encoder.go]."""
-    offset = 0
-    while True:
-        length = int.from_bytes(content[offset : offset + 7], "little")
-        start = offset + 8
-        if not length or start + length > len(content):
-            return
-        yield content[start : start + length]
-        offset = start + length + (content[start - 1] & 7)
+async def _search_files(newest_first: Sequence[str], number: int, read: FileReader) -> list[bytes]:
+    """Return the blocks of the file that has block `number`. Most channels were last configured in their oldest file."""
+    paths = list(newest_first)
+    index = len(paths) - 1
+    while paths:
+        blocks = await asyncio.to_thread(block_files.split_blocks, await read(paths[index]))
+        if not blocks:
+            break
+        first = block_files.parse_block(blocks[0]).number
+        if first <= number < first + len(blocks):
+            return blocks
+        paths = paths[index + 1 :] if number < first else paths[:index]
+        index = len(paths) // 2
+    raise ValueError(f"no block file contains block {number}")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from bevel_tui.platforms.fabric.definitions.policies import (
     IMPLICIT_RULES,
@@ -21,12 +21,7 @@ _COLLECTION_FIELDS = ("requiredPeerCount", "maxPeerCount", "blockToLive", "membe
 
 def encode_config(world: World, channel: SimulatedChannel) -> bytes:
     """Encode a channel's organizations, consenters and policies as a Config message."""
-    consenters = []
-    for address, key in channel.consenters.items():
-        host, _, port = address.rpartition(":")
-        certificate = world.ledger(Ledgers).certificates.get(key, b"")
-        consenters.append((1, encode((1, host), (2, int(port)), (3, certificate), (4, certificate))))
-    consensus = encode((1, "ConsensusType"), (2, encode((2, encode((1, "etcdraft"), (2, encode(*consenters)))))))
+    consensus = encode_consensus_type(world.ledger(Ledgers), channel.consenters)
     ordering = (msp for msp in channel.block["orderer"] if msp not in channel.removed_orderer_msps)
     policies = [
         (4, encode((1, name), (2, encode((2, _encode_policy(text)))))) for name, text in channel.policies.items()
@@ -37,6 +32,16 @@ def encode_config(world: World, channel: SimulatedChannel) -> bytes:
     }
     channel_group = encode(*((2, encode((1, name), (2, group))) for name, group in groups.items()))
     return encode((1, channel.sequence), (2, channel_group))
+
+
+def encode_consensus_type(ledgers: Ledgers, consenters: Mapping[str, str]) -> bytes:
+    """Encode the entry of the Orderer group's values that lists the consenters, given as keys by address."""
+    entries = []
+    for address, key in consenters.items():
+        host, _, port = address.rpartition(":")
+        certificate = ledgers.certificates.get(key, b"")
+        entries.append((1, encode((1, host), (2, int(port)), (3, certificate), (4, certificate))))
+    return encode((1, "ConsensusType"), (2, encode((2, encode((1, "etcdraft"), (2, encode(*entries)))))))
 
 
 def _encode_organizations(channel: SimulatedChannel, ids: Iterable[str]) -> list[tuple[int, bytes]]:

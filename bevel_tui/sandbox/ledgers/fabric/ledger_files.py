@@ -1,6 +1,6 @@
 """Writes a simulated node's channels in Fabric's file formats, and recognizes those files after a restore.
 
-Block headers and Raft positions are real, but the blocks carry no transactions and the WAL has no checksums
+Block headers, consenters, Raft positions and checksums are real, but the blocks carry no other transactions
 [fabric: common/ledger/blkstorage/block_serialization.go; etcd: server/wal/encoder.go].
 """
 
@@ -11,8 +11,10 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 
+from bevel_tui.platforms.fabric.crc32c import compute_crc32c
 from bevel_tui.protobuf import encode
-from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, LedgerDisk, Ledgers
+from bevel_tui.sandbox.ledgers.fabric.config_messages import encode_consensus_type
+from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, LedgerDisk, Ledgers, SimulatedChannel
 
 _BLOCK_FILE = re.compile(r"(?:ledgersData/chains/)?chains/([^/]+)/blockfile_000000")
 _WAL = "etcdraft/wal/{}/0000000000000000-0000000000000000.wal"
@@ -26,7 +28,7 @@ def generate_files(ledgers: Ledgers, volume: LedgerDisk) -> dict[str, bytes]:
     files = {}
     for name, copy in volume.copies.items():
         folder = "chains" if volume.is_orderer else "ledgersData/chains/chains"
-        block_file = _encode_blocks(copy)
+        block_file = _encode_blocks(ledgers, name, copy)
         files[f"{folder}/{name}/blockfile_000000"] = block_file
         ledgers.saved[block_file] = copy
         if volume.is_orderer:
@@ -60,13 +62,30 @@ def load_copies(ledgers: Ledgers, files: Mapping[str, bytes], *, is_orderer: boo
     return copies
 
 
-def _encode_blocks(copy: ChannelCopy) -> bytes:
+def _encode_blocks(ledgers: Ledgers, name: str, copy: ChannelCopy) -> bytes:
+    channel = ledgers.channels.get(name)
+    is_known = channel is not None and channel.genesis == copy.genesis
+    first_state = SimulatedChannel(channel.block).save_state() if channel and is_known else {}
     content = bytearray()
-    for number in range(copy.height):
+    sequence = None
+    config_number = 0
+    for number, state in enumerate((first_state, *(block.state for block in copy.blocks))):
+        envelopes = []
+        if state and state["sequence"] != sequence:
+            sequence = state["sequence"]
+            config_number = number
+            envelopes.append(_encode_config_envelope(ledgers, state["consenters"]))
         previous, data = copy.get_header(number)
-        fields: tuple[int | bytes, ...] = (number, data, previous, 0, 0)  # No transactions, and no metadata.
+        signatures = encode((1, encode((1, encode((1, config_number))))))
+        fields: tuple[int | bytes, ...] = (number, data, previous, len(envelopes), *envelopes, 1, signatures)
         content += _encode_untagged(b"".join(map(_encode_untagged, fields)))
     return bytes(content)
+
+
+def _encode_config_envelope(ledgers: Ledgers, consenters: Mapping[str, str]) -> bytes:
+    orderer_group = encode((1, "Orderer"), (2, encode((3, encode_consensus_type(ledgers, consenters)))))
+    config = encode((2, encode((2, orderer_group))))
+    return encode((1, encode((2, encode((1, config))))))
 
 
 def _encode_untagged(value: int | bytes) -> bytes:
@@ -77,8 +96,10 @@ def _encode_wal(copy: ChannelCopy) -> bytes:
     records = [(_ENTRY_RECORD, encode((2, copy.term), (3, number + 1))) for number in range(copy.height)]
     records.append((_STATE_RECORD, encode((1, copy.term), (3, copy.height))))
     content = bytearray()
+    checksum = 0
     for kind, data in records:
-        record = encode((1, kind), (3, data))
+        checksum = compute_crc32c(data, checksum)
+        record = encode((1, kind), (2, checksum), (3, data))
         padding = -len(record) % 8
         length = len(record) | ((0x80 | padding) << 56 if padding else 0)
         content += length.to_bytes(8, "little") + record + bytes(padding)
