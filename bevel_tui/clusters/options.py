@@ -10,8 +10,14 @@ from typing import Literal
 from bevel_tui.records.effects import ShownEffects
 from bevel_tui.records.steps import StepKind
 
-#: Timeout in seconds for each kind of step. With None, only the run's timeout applies, since users may create DNS
-#: records at any time.
+
+class IdleTimeout(float):
+    """A run's timeout that starts again whenever a node or a transfer makes progress. A plain number never does."""
+
+
+DEFAULT_TIMEOUT = IdleTimeout(3600.0)
+#: Timeout in seconds for each kind of step, which starts again like an `IdleTimeout`. With None, only the run's timeout
+#: applies, since users may create DNS records at any time.
 BUDGETS: Mapping[StepKind, float | None] = {
     "namespace": 120.0,
     "secret": 60.0,
@@ -35,7 +41,7 @@ class RunOptions:
     """Options for a run.
 
     - `charts`, `gateway_charts`: chart sources that override the preset's (path, URL or oci://)
-    - `timeout`: timeout for the whole run, in seconds
+    - `timeout`: timeout for the whole run, in seconds. The default is an hour without progress by a node or a transfer
     - `helm`: a driver (``cli`` or ``sdk``) or the path to a helm binary. If None, the best available driver is used
     - `helm_per_cluster`, `helm_processes`: maximum number of concurrent Helm operations
     - `purge_data` (destroy): also delete ledger data, keys, and the namespaces that bevel-tui created
@@ -57,7 +63,7 @@ class RunOptions:
     kubeconfig: str | None = None
     charts: str | None = None
     gateway_charts: str | None = None
-    timeout: float | None = 3600.0
+    timeout: float | None = DEFAULT_TIMEOUT
     helm: str | None = None
     purge_data: bool = False
     allow_destructive: tuple[str, ...] = ()

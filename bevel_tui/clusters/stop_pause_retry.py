@@ -15,6 +15,7 @@ ends within two seconds. The overall timeout ends a run in the same way, but wit
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress
 from typing import Literal, NamedTuple, TypeVar
@@ -76,6 +77,21 @@ class Cancellation:
         async with limit_time(seconds):
             return await self.stopping.wait()
         return False
+
+
+class WorkSignal:
+    """Tells a run's time limits that slow work has advanced, so that they only count the time without progress."""
+
+    def __init__(self) -> None:
+        #: The event loop time of the latest progress.
+        self.progressed_at = -math.inf
+        self.listeners: list[Callable[[], None]] = []
+
+    def report_progress(self) -> None:
+        """Restart every limit except a timeout that the user has set."""
+        self.progressed_at = asyncio.get_running_loop().time()
+        for listener in self.listeners:
+            listener()
 
 
 class ControlCommand(NamedTuple):
@@ -176,6 +192,12 @@ class TimeBudget:
             self._handle.cancel()
             self._handle = None
             self._left = max(0.0, self._left - (self._loop.time() - self._started_at))
+
+    def restart(self, seconds: float) -> None:
+        """Make sure that at least `seconds` are left."""
+        if self._left is not None:
+            spent = 0.0 if self._handle is None else self._loop.time() - self._started_at
+            self.add(max(seconds - (self._left - spent), 0.0))
 
     def add(self, seconds: float) -> bool:
         """Extend the timeout, or return False if the run does not have one."""

@@ -99,8 +99,6 @@ _OWN = "own"
 _CONTEXTS = "contexts"
 _NAMESPACES = "namespaces"
 _DOMAINS = "domains"
-#: The default time limit for a whole run, in seconds.
-DEFAULT_RUN_TIMEOUT = 3600.0
 #: Key in `ctx.meta` for the network found in the clusters.
 _FOUND = "found"
 #: Key in `ctx.meta` for the result of `get_left_alone`.
@@ -214,12 +212,20 @@ forget = click.option(
 corrections = click.option(
     "--corrections", is_flag=True, help="Also apply this version's fixes (corrections) to a running network."
 )
+
+
+def _choose_timeout(_ctx: click.Context, _parameter: click.Parameter, seconds: float | None) -> float:
+    from bevel_tui.clusters.options import DEFAULT_TIMEOUT  # imported lazily: --help doesn't need it
+
+    return seconds or DEFAULT_TIMEOUT
+
+
 timeout = click.option(
     "--timeout",
     type=Duration(),
     metavar="TIME",
     envvar="BEVEL_TUI_TIMEOUT",
-    callback=lambda _ctx, _parameter, seconds: seconds or DEFAULT_RUN_TIMEOUT,
+    callback=_choose_timeout,
     help="Time limit for the whole run, such as 45m.",
 )
 preset_file = click.option(

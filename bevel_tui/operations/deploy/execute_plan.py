@@ -36,6 +36,7 @@ def create_run_context(run: Run, proposal: Proposal) -> RunContext:
         cancel=run.cancel,
         control=run.control,
         progress=run.progress,
+        work=run.work,
         tools=run.tools,
         checks=plan_final_checks(proposal, run.select_steps(proposal.plan.steps)),
         handoffs=Handoffs.of(proposal.network, proposal.plan),
@@ -84,6 +85,7 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
             control=run.control,
             attend=run.attended,
             investigate=investigate,
+            work=run.work,
         )
     finally:
         await cancel_early_checks(ctx)

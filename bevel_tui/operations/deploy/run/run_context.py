@@ -14,7 +14,7 @@ from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers, start_observation
 from bevel_tui.clusters.state.lease import Lease
-from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
+from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl, WorkSignal
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.check_barriers import CheckProgress
 from bevel_tui.operations.deploy.run.event_log import Emitter
@@ -67,6 +67,7 @@ class RunContext:
     progress: Progress
     #: Initially the proposal's decisions. A step's entry is replaced if it is re-evaluated after a failure or removal.
     decisions: dict[str, Decision]
+    work: WorkSignal = field(default_factory=WorkSignal)
     schedule: Schedule = field(default_factory=Schedule)
     checks: CheckProgress = field(default_factory=CheckProgress)
     handoffs: Handoffs = field(default_factory=Handoffs)

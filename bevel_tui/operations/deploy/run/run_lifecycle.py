@@ -8,7 +8,7 @@ import secrets as random
 from collections import Counter
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
 from datetime import UTC, datetime
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Any, NamedTuple, TypeVar, cast
 
 from bevel_tui.bug_reports import report_bug
@@ -16,11 +16,11 @@ from bevel_tui.clusters.connect_clusters import close_connections, cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
-from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.options import IdleTimeout, RunOptions
 from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.clusters.state.lease import Lease
-from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl, TimeBudget
+from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl, TimeBudget, WorkSignal
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.operations.deploy.run.event_log import Emitter
@@ -152,6 +152,7 @@ class Run:
         self.backends = backends
         self.emit = Emitter(self.id, journal=options.journal, on_event=_end_observation_on_wait)
         self.progress = Progress()
+        self.work = WorkSignal()
         self.clusters: dict[str, ConnectedCluster] = {}
         #: The Leases that this run holds, by cluster.
         self.leases: dict[str, Lease] = {}
@@ -271,6 +272,8 @@ class Run:
         loop = asyncio.get_running_loop()
         started_at = loop.time()
         budget = TimeBudget(self.options.timeout or None, self.cancel.expire)
+        if isinstance(self.options.timeout, IdleTimeout):
+            self.work.listeners.append(partial(budget.restart, self.options.timeout))
         self.attended = RunCallbacks(self, budget) if self.control is not None else None
         watch = asyncio.create_task(self._report_stops())
         complete = False

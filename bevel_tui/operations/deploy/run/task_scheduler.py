@@ -17,7 +17,7 @@ from typing import Literal
 
 from bevel_tui.bug_reports import report_bug
 from bevel_tui.clusters.kube.logins import time_limit
-from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation, RunControl
+from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation, RunControl, WorkSignal
 from bevel_tui.records.problem import Problem
 from bevel_tui.tasks import run_tasks
 
@@ -155,6 +155,7 @@ async def execute(
     control: RunControl | None = None,
     attend: ControlCallbacks | None = None,
     investigate: Investigator | None = None,
+    work: WorkSignal | None = None,
 ) -> dict[str, Result]:
     """Run all tasks and return their results, in the order given.
 
@@ -163,11 +164,15 @@ async def execute(
 
     If `control` is given, the run stays open after a failure so that the user can retry the failed tasks.
     `investigate` is not limited by the task's timeout, and is not called once the run is stopping.
+    Whenever `work` reports progress, the timeouts of all running tasks start again, because tasks wait for each other.
     """
     free = dict(capacity or {})
     cancel = cancel or Cancellation()
     attend = attend or ControlCallbacks()
-    return await _Scheduler(tuple(tasks), perform, free, cancel, observe, control, attend, investigate).run()
+    scheduler = _Scheduler(tuple(tasks), perform, free, cancel, observe, control, attend, investigate)
+    if work is not None:
+        work.listeners.append(scheduler.restart_timeouts)
+    return await scheduler.run()
 
 
 @dataclass
@@ -185,6 +190,8 @@ class _Scheduler:
     def __post_init__(self) -> None:
         tasks = self.tasks
         self.deadlines: dict[str, tuple[asyncio.Timeout, float]] = {}
+        #: The running tasks whose timeouts have started again.
+        self.restarted: set[str] = set()
         self.given_up = False  # the user will not retry failed tasks
         self.order = {task.id: index for index, task in enumerate(tasks)}
         self.results: dict[str, Result] = {}
@@ -343,6 +350,14 @@ class _Scheduler:
         self.deadlines[name] = (deadline, budget + seconds)
         self.attend.extended(self.tasks[self.order[name]], seconds, budget + seconds)
 
+    def restart_timeouts(self) -> None:
+        now = asyncio.get_running_loop().time()
+        for name, (deadline, budget) in self.deadlines.items():
+            when = deadline.when()
+            if when is not None and not deadline.expired():
+                deadline.reschedule(now + budget)
+                self.restarted.add(name)
+
     # ------------------------------------------------------------ running
 
     def _start_ready(self) -> None:
@@ -378,7 +393,8 @@ class _Scheduler:
                 result = await self.perform(task, hold)
         except TimeoutError as error:
             if deadline.expired():
-                result = Result("timed-out", problem=Problem(f"did not finish within {self.deadlines[task.id][1]:g} s"))
+                cause = "made no progress for" if task.id in self.restarted else "did not finish within"
+                result = Result("timed-out", problem=Problem(f"{cause} {self.deadlines[task.id][1]:g} s"))
             else:
                 result = Result.failed(str(error) or "timed out waiting for a response")
         except asyncio.CancelledError:
@@ -393,6 +409,7 @@ class _Scheduler:
             result = Result.failed(*report_bug(error))
         finally:
             self.deadlines.pop(task.id, None)
+            self.restarted.discard(task.id)
         if result.outcome in RAN - DONE:
             result = await self._investigate_failure(task, result)
         log.debug("Step %s -> %s in %.0f ms", task.id, result.outcome, 1000 * (loop.time() - started))
