@@ -6,7 +6,6 @@ ID by its certificate, so nothing in these files is specific to one orderer [fab
 
 from __future__ import annotations
 
-import asyncio
 import posixpath
 import re
 from collections import defaultdict
@@ -86,7 +85,7 @@ async def _read_configuration(newest_first: Sequence[str], read: FileReader) -> 
     paths = list(newest_first)
     blocks: list[bytes] = []
     while paths and not blocks:
-        blocks = await asyncio.to_thread(block_files.split_blocks, await read(paths.pop(0)))
+        blocks = block_files.split_blocks(await read(paths.pop(0)))
     if not blocks:
         raise ValueError("the channel has no block")
     number = block_files.parse_block(blocks[-1]).config_number
@@ -105,7 +104,7 @@ async def _search_files(newest_first: Sequence[str], number: int, read: FileRead
     paths = list(newest_first)
     index = len(paths) - 1
     while paths:
-        blocks = await asyncio.to_thread(block_files.split_blocks, await read(paths[index]))
+        blocks = block_files.split_blocks(await read(paths[index]))
         if not blocks:
             break
         first = block_files.parse_block(blocks[0]).number
