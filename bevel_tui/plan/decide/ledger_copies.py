@@ -245,7 +245,7 @@ def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadi
 
 
 def _mark_unreachable(proposal: Proposal, copy: LedgerCopy, step: ReleaseStep, readings: NodeReadings) -> LedgerCopy:
-    """Mark a silent node if its pod is not ready, or if it is another operator's and anyone may query it."""
+    """Mark a silent node if its pod is not ready, or if it is another operator's, whose pod we cannot see."""
     recovery = platform(proposal.network.platform.type).checks().recovery
     if recovery is None or copy.state != "running" or step.id in readings:
         return copy
@@ -253,8 +253,7 @@ def _mark_unreachable(proposal: Proposal, copy: LedgerCopy, step: ReleaseStep, r
         workloads = proposal.running.namespace(step.cluster, step.namespace).stateful_sets
         is_ready = any(workload.ready_replicas for workload in workloads if workload.ref in list_ledger_sets(step))
         return replace(copy, is_unreachable=not is_ready)
-    is_public = any(one.probe == recovery.probe and one.exposed and not one.token for one in step.endpoints)
-    return replace(copy, is_unreachable=is_public)
+    return replace(copy, is_unreachable=True)
 
 
 def _list_voting_services(

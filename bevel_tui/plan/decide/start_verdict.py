@@ -132,9 +132,9 @@ def list_survivors(verdict: StartVerdict) -> list[LedgerCopy]:
 
 
 def is_cut_off(verdict: StartVerdict, voter: LedgerCopy) -> bool:
-    """Return whether an orderer stays stopped, or is silent while those that respond have no leader."""
+    """Return whether a voter stays stopped, or is silent while the orderers that respond have no leader."""
     if voter.state == "stopped":
-        return verdict.is_raft
+        return True
     reports = {other.has_leader for other in verdict.voters} - {None}
     return voter.state == "running" and voter.block is None and reports == {False}
 

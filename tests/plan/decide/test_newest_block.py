@@ -101,6 +101,7 @@ def test_orderers(copies, expected):
         ([replace(EMPTY[0], is_sole_founder=True), *EMPTY[1:], kept("m", 9)], "empty-quorum: m"),
         ([LedgerCopy(make_node("v1"), "replaced", "running", 8), *EMPTY[1:], kept("m", 9)], "v3 v4 after v1 v2"),
         ([*EQUAL, restored("v4", 7), restored("m", 6)], "v2 v3 after v4 v1"),
+        ([*EMPTY[:2], kept("v3", 4), kept("v4", None, "stopped")], "unknown-height: v4"),
         ([empty("v1"), kept("m", 9)], "empty-quorum: m"),
         ([empty("v1"), PARTNER], "empty-quorum: x"),
         ([restored("v1", 8), kept("m", 9)], "holder-ahead: m"),

@@ -112,3 +112,17 @@ def test_silent_validators_count_as_survivors_only_if_their_pods_are_ready(ready
     for node in world.select("east", "StatefulSet"):
         world.put("east", {**node, "status": {"readyReplicas": ready}})
     assert list_dangers(world) == dangers
+
+
+@pytest.mark.parametrize("rpc", ["public", "token"])
+def test_another_operators_silent_validators_are_no_survivors(rpc):
+    world = recover("half-of-the-validators", volumes=False)
+    world.height = None
+    preset = world.preset("new")
+    mint, bank = preset.organizations
+    changes = {
+        "organizations": (mint.model_copy(update={"managed": False}), bank),
+        "exposure": preset.exposure.model_copy(update={"rpc": rpc}),
+    }
+    refusals = world.propose(preset.model_copy(update=changes)).refusals
+    assert "unknown-height" in [refusal.effect.code for refusal in refusals]
