@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.private_stores import PrivateStore
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.network import Network
@@ -27,6 +28,12 @@ def list_services(network: Network, nodes: Sequence[LedgerNode] | None = None) -
     all_nodes = frozenset(nodes)
     services = platform(network.platform.type).list_services(network, nodes)
     return tuple(service for service in services if service.quorum.parts and service.quorum.is_met(all_nodes))
+
+
+def list_private_stores(network: Network) -> tuple[PrivateStore, ...]:
+    """Return the data that only some of a valid network's nodes store."""
+    stores = platform(network.platform.type).list_private_stores(network, _list_releases(network))
+    return tuple(store for store in stores if store.holders)
 
 
 def _list_releases(network: Network) -> list[LedgerNode]:

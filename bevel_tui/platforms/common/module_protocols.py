@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.node_identity import NodeIdentity
     from bevel_tui.platforms.common.peer_lists import PeerListDrift
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
+    from bevel_tui.platforms.common.private_stores import PrivateBlock
     from bevel_tui.platforms.common.quorums import LedgerNode
     from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
     from bevel_tui.reachability.protocols.streams import Target
@@ -43,6 +44,7 @@ Part = Literal[
     "member_reader",
     "peer_reader",
     "hash_reader",
+    "private_data_reader",
     "peer_lists",
     "history",
     "early_starts",
@@ -206,6 +208,34 @@ class PeerReader(Protocol):
 
     async def read_peer_keys(self, network: Network, access: ContractAccess) -> Collection[str] | None:
         """Return the keys that this operator's nodes have or are connected to, or None if no node reports them."""
+        ...
+
+
+class PrivateDataReader(Protocol):
+    """The `private_data_reader` module, for nodes that fetch missing private data from each other."""
+
+    #: the port to forward
+    PORT: int
+    IDENTITY: NodeIdentity
+    #: the name of the ConfigMap with a node's variables, with ``{release}`` in it
+    SETTINGS_MAP: str
+    #: the variables with which a node catches up without waiting for private data
+    CATCH_UP_VARIABLES: Mapping[str, str]
+    #: the ones among them that set that wait, and the number of blocks whose data a node fetches at once
+    WAIT_VARIABLE: str
+    BATCH_VARIABLE: str
+    #: the contracts whose private data is the ledger's own bookkeeping
+    SYSTEM_CONTRACTS: frozenset[str]
+
+    async def read_blocks(
+        self,
+        network: Network,
+        node: LedgerNode,
+        secret: Mapping[str, bytes],
+        target: Target,
+        blocks: Sequence[tuple[str, int]],
+    ) -> list[PrivateBlock]:
+        """Return those of the (channel, number) pairs that the node delivers. Raises the errors of `HashReader`."""
         ...
 
 

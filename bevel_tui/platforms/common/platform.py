@@ -40,6 +40,7 @@ if TYPE_CHECKING:
         PeerLists,
         PeerReader,
         Planner,
+        PrivateDataReader,
         ReleasePlanner,
         Rules,
         Sources,
@@ -48,6 +49,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.naming import PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+    from bevel_tui.platforms.common.private_stores import PrivateStore
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
     from bevel_tui.platforms.common.renewal.renewal_records import RenewalModule
     from bevel_tui.records.effects import Effect
@@ -194,6 +196,8 @@ class Platform(PlatformNaming):
 
     Access it through `network.services`.
     """
+    list_private_stores: Callable[[Network, Sequence[LedgerNode]], Iterable[PrivateStore]] = lambda network, nodes: ()
+    """(network, its releases) -> the data that only some nodes store. Access it through `network.services`."""
     list_lost_majorities: Callable[[PermanentFacts, Collection[str], Collection[str]], Iterable[Effect]] | None = None
     """(facts, organizations without keys, organizations that lose theirs) -> risks that outsiders gain a veto."""
     refuse_expired_partners: Callable[[PermanentFacts, float], None] = lambda facts, now: None
@@ -314,6 +318,10 @@ class Platform(PlatformNaming):
     def hash_reader(self) -> HashReader | None:
         """Return the module that reads block hashes from nodes, or None if the platform has none."""
         return cast("HashReader | None", self._load_optional("hash_reader"))
+
+    def private_data_reader(self) -> PrivateDataReader | None:
+        """Return the module that asks nodes for their missing private data, or None if the platform has none."""
+        return cast("PrivateDataReader | None", self._load_optional("private_data_reader"))
 
     def connection(self) -> Connection | None:
         """Return the `connection` module, if the platform has one."""

@@ -14,6 +14,7 @@ from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+    from bevel_tui.platforms.common.private_stores import PrivateStore
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
     from bevel_tui.records.effects import Effect
     from bevel_tui.records.network import Network, Organization
@@ -53,6 +54,12 @@ def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[Se
     from bevel_tui.platforms.fabric.endorsers import list_services
 
     return list_services(network, nodes)
+
+
+def _list_private_stores(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[PrivateStore]:
+    from bevel_tui.platforms.fabric.private_data import list_stores
+
+    return list_stores(network, nodes)
 
 
 def _locate_service_names(network: Network, organization: Organization) -> str:
@@ -102,6 +109,7 @@ PLATFORM = Platform(
     refuse_expired_partners=_refuse_expired_partners,
     list_notes=_list_notes,
     list_services=_list_services,
+    list_private_stores=_list_private_stores,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},
     # An even number of orderers tolerates no more failures than the odd number below it.
     voter_counts=VoterCounts("orderers", step=2),
@@ -138,6 +146,7 @@ PLATFORM = Platform(
         "rules": "bevel_tui.platforms.fabric.rules",
         "members": "bevel_tui.platforms.fabric.members",
         "hash_reader": "bevel_tui.platforms.fabric.ledger.block_hashes",
+        "private_data_reader": "bevel_tui.platforms.fabric.ledger.private_blocks",
         "member_reader": "bevel_tui.platforms.fabric.member_reader",
         "change_rules": "bevel_tui.platforms.fabric.change_rules",
         "connection": "bevel_tui.platforms.fabric.connection",

@@ -1,17 +1,21 @@
-"""Simulates the Deliver service of peers and orderers, for requests that ask for a single block's header."""
+"""Simulates the Deliver service of peers and orderers, for requests that ask for a single block."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 
+from bevel_tui.platforms.fabric.ledger.private_blocks import DELIVER_WITH_PRIVATE_DATA
 from bevel_tui.protobuf import encode, read_number, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
-from bevel_tui.sandbox.ledgers.fabric import blocks, replication
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest
+from bevel_tui.sandbox.ledgers.fabric import blocks, private_data, replication
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
+_Encoder = Callable[[World, SimulatedChannel, str, int], bytes]
 
-def _deliver_header(port: int, world: World, component: Component, envelope: bytes) -> bytes:
+
+def _deliver(port: int, encode_block: _Encoder, world: World, component: Component, envelope: bytes) -> bytes:
     if component.serves.port != port:
         raise GrpcError(Status.UNIMPLEMENTED, "unknown service")
     ledgers = world.ledger(Ledgers)
@@ -21,15 +25,39 @@ def _deliver_header(port: int, world: World, component: Component, envelope: byt
     if read_text(envelope, 1, 1, 2, 1, 1) not in {*channel.members, *channel.block["orderer"]}:
         return encode((1, 403))
     replication.synchronize(world, channel)
-    copy = ledgers.get_copies(digest(component.certificate or b"")).get(channel.name)
+    node = digest(component.certificate or b"")
+    copy = ledgers.get_copies(node).get(channel.name)
     number = read_number(envelope, 1, 2, 1, 3, 1)
     if copy is None or number >= copy.height:
         return encode((1, 404))
-    previous, data = copy.get_header(number)
+    return encode_block(world, channel, node, number)
+
+
+def _encode_header(world: World, channel: SimulatedChannel, node: str, number: int) -> bytes:
+    previous, data = world.ledger(Ledgers).get_copies(node)[channel.name].get_header(number)
     return encode((2, encode((1, encode((1, number), (2, previous), (3, data))))))
 
 
+def _encode_with_private_data(world: World, channel: SimulatedChannel, node: str, number: int) -> bytes:
+    """Encode a block whose transaction has only its type and hashed writes, and the private data that a peer has."""
+    blocks_of_peer = world.ledger(Ledgers).get_copies(node)[channel.name].blocks
+    written = private_data.list_writes(blocks_of_peer[number - 1]) if number else []
+    hashed_write = encode((2, encode((1, b"key hash"))))
+    results = encode(*((2, encode((1, write.contract), (3, encode((1, write.name), (2, hashed_write))))) for write in written))
+    action = encode((2, encode((1, encode((2, encode((1, results))))))))
+    header = encode((1, encode((1, blocks_of_peer[number - 1].transaction["type"] if number else 1))))
+    payload = encode((1, header), (2, encode((1, encode((2, action))))))
+    codes = bytes([blocks_of_peer[number - 1].code if number else 0])
+    metadata = encode((1, b""), (1, b""), (1, codes))
+    block = encode((1, encode((1, number))), (2, encode((1, encode((1, payload))))), (3, metadata))
+    private_data.reconcile(world, channel, node)
+    held = [write for write in written if private_data.has_write(world, channel, node, number, write)]
+    values = encode(*((2, encode((1, write.contract), (2, encode((1, write.name), (2, b"value"))))) for write in held))
+    return encode((4, encode((1, block), *([(2, encode((2, values)))] if held else []))))
+
+
 DELIVER_METHODS = {
-    "/protos.Deliver/Deliver": partial(_deliver_header, blocks.PEER_PORT),
-    "/orderer.AtomicBroadcast/Deliver": partial(_deliver_header, blocks.ORDERER_PORT),
+    DELIVER_WITH_PRIVATE_DATA: partial(_deliver, blocks.PEER_PORT, _encode_with_private_data),
+    "/protos.Deliver/Deliver": partial(_deliver, blocks.PEER_PORT, _encode_header),
+    "/orderer.AtomicBroadcast/Deliver": partial(_deliver, blocks.ORDERER_PORT, _encode_header),
 }
