@@ -17,7 +17,6 @@ from bevel_tui.platforms.fabric.settings import Collection
 from bevel_tui.records.network import Network
 
 
-
 def list_stores(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[PrivateStore]:
     """Yield the collections of each channel that has a chaincode, followed by its members' implicit collections."""
     msp_ids = list_custom_msp_ids(network)

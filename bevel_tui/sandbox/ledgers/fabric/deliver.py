@@ -43,7 +43,9 @@ def _encode_with_private_data(world: World, channel: SimulatedChannel, node: str
     blocks_of_peer = world.ledger(Ledgers).get_copies(node)[channel.name].blocks
     written = private_data.list_writes(blocks_of_peer[number - 1]) if number else []
     hashed_write = encode((2, encode((1, b"key hash"))))
-    results = encode(*((2, encode((1, write.contract), (3, encode((1, write.name), (2, hashed_write))))) for write in written))
+    results = encode(
+        *((2, encode((1, write.contract), (3, encode((1, write.name), (2, hashed_write))))) for write in written)
+    )
     action = encode((2, encode((1, encode((2, encode((1, results))))))))
     header = encode((1, encode((1, blocks_of_peer[number - 1].transaction["type"] if number else 1))))
     payload = encode((1, header), (2, encode((1, encode((2, action))))))

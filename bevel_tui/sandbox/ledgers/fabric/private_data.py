@@ -48,7 +48,9 @@ class _PrivateStorage:
 class PrivateData:
     """The private data of all simulated peers."""
 
-    storages: dict[tuple[LedgerDisk, str], _PrivateStorage] = field(default_factory=lambda: defaultdict(_PrivateStorage))
+    storages: dict[tuple[LedgerDisk, str], _PrivateStorage] = field(
+        default_factory=lambda: defaultdict(_PrivateStorage)
+    )
     #: The MSP of each peer that has received blocks, keyed by certificate digest.
     owners: dict[str, str] = field(default_factory=dict)
 
