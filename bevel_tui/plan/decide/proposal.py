@@ -17,6 +17,7 @@ from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import PREFIX, RemovalSteps, list_added_steps
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.observed.catch_up_records import CatchUp
 from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState
 from bevel_tui.plan.step_queries import locate_release, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -177,6 +178,8 @@ class Proposal:
     #: the IDs of the steps that would change something, but whose organizations are excluded by ``--as``
     skipped: frozenset[str] = frozenset()
     returning: ReturningNodes = field(default_factory=ReturningNodes)
+    #: the peers that catch up on channels with private data, by step ID
+    catch_ups: Mapping[str, CatchUp] = field(default_factory=dict)
     #: why an otherwise unchanged release needs a repair, by step ID
     repairs: Mapping[str, str] = field(default_factory=dict)
 
