@@ -68,7 +68,7 @@ StateAction = Literal[
 Action = (
     StateAction
     | Literal["set-field", "delete-data", "remove-shared", "reinstall", "replace-release", "roll-back"]
-    | Literal["delete-keys", "import-bundle", "restore"]
+    | Literal["delete-keys", "import-bundle", "restore", "add-node"]
 )
 
 
