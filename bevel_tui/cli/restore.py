@@ -32,7 +32,7 @@ from bevel_tui.records.text.shell import quoted
 @click.option(
     "--context",
     metavar="CONTEXT",
-    help="kubeconfig context for the target cluster. Default: the context in the backup.",
+    help="kubeconfig context for the target cluster. Default: the context in the backup, or the one that has replaced it.",
 )
 @options.vault
 @click.option(
@@ -76,10 +76,16 @@ def command(
       bevel-tui deploy --preset my-network.yaml
     """
     from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.operations.backup.choose_target import choose_target
 
     backup, identities = open_backup(file, keys, _ask_passphrase)
-    target_context = context or backup.context
-    kubeconfig = choose_kubeconfig(backup, target_context, kubeconfig)
+    if context:
+        target_context = context
+        kubeconfig = choose_kubeconfig(backup, context, kubeconfig)
+    else:
+        target_context, kubeconfig = asyncio.run(choose_target(backup, kubeconfig, _format_command()))
+        if target_context != backup.context:
+            print_text(f"Cluster {backup.cluster} is now in context {target_context}, not {backup.context}.", err=True)
     place = f"context {target_context}" + (f" in {kubeconfig}" if kubeconfig else "")
     confirm(
         f"Restore {backup.organization} in network {backup.network} (backed up {backup.taken}) to {place}?",
@@ -103,9 +109,22 @@ def command(
         "" if target_context == backup.context else f" --context {quoted(f'{backup.cluster}={target_context}')}"
     )
     printer.line(f"Now deploy the network with its preset: bevel-tui deploy --preset FILE{assignment}")
-    if target_context != backup.context:
+    if context and context != backup.context:
         flags = f"--context {quoted(target_context)}" + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
         printer.line(f"If this was a drill, don't deploy. Delete the copy: bevel-tui cleanup {backup.network} {flags}")
+
+
+def _format_command() -> str:
+    """Return the running command without the options that select a cluster."""
+    given = click.get_current_context().params
+    words = ["bevel-tui restore", quoted(given["file"]), *(f"--key {quoted(key)}" for key in given["keys"])]
+    for name in ("vault", "storage_class"):
+        if given[name]:
+            words.append(f"--{name.replace('_', '-')} {quoted(given[name])}")
+    if given["without_volumes"]:
+        words.append("--without-volumes")
+    words += [f"--allow-destructive {quoted(name)}" for name in given["allow_destructive"]]
+    return " ".join(words)
 
 
 def _ask_passphrase(key: Path) -> str:

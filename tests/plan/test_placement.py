@@ -2,25 +2,22 @@
 
 from __future__ import annotations
 
-import functools
 from dataclasses import replace
 from functools import partial
 
 import pytest
 
-from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.model import Network
 from bevel_tui.operations.watch.cluster_matching import ContextChoice, place_found_network
 from bevel_tui.plan.decide.decide_cleanup import decide_cleanup
 from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.decide.removal_listing import list_removals
 from bevel_tui.plan.observed.cluster_identities import MOVES_KEY, Home
 from bevel_tui.plan.observed.observed_state import ObservedCluster
-from bevel_tui.plan.observed.placement import NetworkSite, Standing, find_standing, select_named_sites, select_sites
-from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref, make_history
+from bevel_tui.plan.observed.placement import Standing, find_standing, select_named_sites, select_sites
+from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef
-from tests.laws.world import World
+from tests.plan.placement_worlds import deploy_world, drill, make_network, move, read_site
 
 COMMANDS = {
     "stop": {"name": "destroy"},
@@ -31,46 +28,6 @@ COMMANDS = {
 }
 
 
-@functools.cache
-def make_network(*contexts, dns="manual"):
-    """Cluster east has the mint, and west the bank."""
-    members = list(zip(("east", "west"), contexts, ("mint", "bank"), (1, 0), strict=False))
-    document = {
-        "apiVersion": "bevel-tui/v1",
-        "kind": "Network",
-        "name": "pay",
-        "platform": {"type": "besu"},
-        "gateway": {"type": "haproxy"},
-        "dns": {"mode": dns},
-        "clusters": [{"name": name, "context": context, "domain": f"{name}.pay.test"} for name, context, *_ in members],
-        "organizations": [
-            {"name": name, "cluster": cluster, "besu": {"validators": validators, "members": 1 - validators}}
-            for cluster, _, name, validators in members
-        ],
-    }
-    return resolve_defaults(Network.model_validate(document))
-
-
-@functools.cache
-def _deploy(*contexts, **settings):
-    world = World()
-    world.deploy(make_network(*contexts, **settings)).enforce()
-    return world
-
-
-def drill(*contexts, **settings):
-    """The last cluster is restored into context spare."""
-    world = _deploy(*contexts, **settings).copy()
-    world.restore(make_network(*contexts, **settings), contexts[-1], "spare")
-    return world
-
-
-def move(**settings):
-    world = drill("e", "w", **settings)
-    world.deploy(make_network("e", "spare", **settings)).enforce()
-    return world
-
-
 def forget_moves(world):
     """Leave the records as 0.6.0 wrote them."""
     for objects in world.objects.values():
@@ -78,12 +35,6 @@ def forget_moves(world):
             data = {key: text for key, text in objects[ref]["data"].items() if key != MOVES_KEY}
             objects[ref] = {**objects[ref], "data": data}
     return world
-
-
-def read_site(world, context):
-    objects = world.reach(context)
-    history = make_history(objects.get(inventory_ref("pay")), objects.get(founding_ref("pay")))
-    return NetworkSite("pay", context, world.identify(context), history)
 
 
 def resolve_name(world, named, reachable, assigned=()):
@@ -182,14 +133,14 @@ def test_a_single_cluster_is_retired_only_by_its_mark():
 
 
 def test_naming_a_forgotten_cluster_does_not_lead_to_the_live_network():
-    world = _deploy("e", "w").copy()
+    world = deploy_world("e", "w").copy()
     world.deploy(make_network("e"), forgotten=("west",), allowed=("bank",)).enforce()
     assert resolve_name(world, ["w"], ["e"]) == [Standing.DROPPED]
     assert resolve_name(world, [], ["w", "e"]) == {"e"}
 
 
 def test_staging_and_production_stay_apart():
-    world = _deploy("e", "w").copy()
+    world = deploy_world("e", "w").copy()
     world.deploy(make_network("e2", "w2")).enforce()
     groups = select_sites([read_site(world, context) for context in ("e", "w2", "w", "e2")])
     assert [{site.context for site in group.sites} for group in groups] == [{"e", "w"}, {"e2", "w2"}]
@@ -204,7 +155,7 @@ def test_a_watch_leaves_out_a_copy():
 
 
 def test_destroy_lists_each_cluster_with_its_context():
-    world, network = _deploy("e", "w"), make_network("e", "w")
+    world, network = deploy_world("e", "w"), make_network("e", "w")
     assert [notice.text for notice in list_removals(world.propose(network, "destroy"))] == [
         "To delete in east (context e): the nodes of mint; the gateway.",
         "To delete in west (context w): the nodes of bank; the gateway.",
