@@ -112,6 +112,8 @@ class LedgerWait:
     verdict: StartVerdict
     awaited: tuple[LedgerCopy, ...]
     joins_first: tuple[str, ...] = ()
+    #: whether the awaited nodes must first see the ledger commit a new block
+    needs_new_block: bool = False
 
 
 @dataclass(frozen=True, slots=True)
