@@ -96,13 +96,33 @@ class StepStarted(Event):
     budget: float | None = None
 
 
+class NodeProgress(BaseModel):
+    """A node that is working through blocks. It is at `block`, and must reach `target`, which grows on a busy ledger.
+
+    `seconds_left` is an estimate. It is null until the node has been seen to gain on its target.
+    """
+
+    model_config = _CONFIG
+
+    node: str
+    activity: Literal["catching-up", "rebuilding-index", "rebuilding-databases"]
+    channel: str = ""
+    block: int
+    target: int | None = None
+    seconds_left: float | None = None
+
+
 class StepWaiting(Event):
-    """Lists what a running step is waiting for. This event is sent whenever the list changes."""
+    """Lists what a running step is waiting for. This event is sent whenever the list changes.
+
+    If the step is waiting for nodes to catch up, `nodes` has the figures behind the first entries of `waiting_for`.
+    """
 
     type: Literal["step-waiting"] = "step-waiting"
     step: str
     cluster: str
     waiting_for: tuple[str, ...]
+    nodes: tuple[NodeProgress, ...] = ()
 
 
 class StepFinished(Event):

@@ -94,6 +94,8 @@ class StepView:
     budget: float | None = None
     waiting_for: tuple[str, ...] = ()
     waiting_since: float | None = None
+    #: The nodes behind the first entries of `waiting_for`, if the step is waiting for them to catch up.
+    awaited_nodes: tuple[events.NodeProgress, ...] = ()
     applied: events.ReleaseApplied | None = None
     resources: dict[tuple[str, str | None, str], ResourceView] = field(default_factory=dict)
     findings: list[Finding] = field(default_factory=list)
@@ -143,6 +145,7 @@ class StepView:
         self.finished = None
         self.attempt = event.attempt
         self.budget = event.budget
+        self.awaited_nodes = ()
         self.waiting_for = ()
         self.reason = None
         self.remedy = None
@@ -151,6 +154,7 @@ class StepView:
 
     def wait(self, event: events.StepWaiting) -> None:
         """Record what the step is waiting for. `waiting_since` is only reset if that has changed."""
+        self.awaited_nodes = event.nodes
         if self.waiting_for != event.waiting_for:
             self.waiting_for = event.waiting_for
             self.waiting_since = event.time

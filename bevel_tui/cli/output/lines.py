@@ -15,6 +15,7 @@ from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events
 from bevel_tui.views.checks import about
+from bevel_tui.views.run_parts import StepView
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Span, few, plural, strip_styles, style, word
 from bevel_tui.views.time_formats import duration, time_of_day
@@ -22,6 +23,8 @@ from bevel_tui.views.trace import draw_hops
 
 #: Minimum seconds between two lines about the same waiting step.
 WAITING_LINE_INTERVAL = 10.0
+#: Minimum seconds between two lines about the same node that is catching up, however many steps are waiting for it.
+NODE_LINE_INTERVAL = 30.0
 #: Seconds of silence before a heartbeat line is printed.
 HEARTBEAT = 60.0
 
@@ -47,6 +50,7 @@ class LineRenderer(Renderer):
         self._width = 0
         self._last_output_time = 0.0
         self._printed_waits: dict[str, tuple[float, tuple[str, ...]]] = {}
+        self._printed_nodes: dict[tuple[str, str], float] = {}
         self._printed_findings: set[tuple[str | None, str, str]] = set()
         self._printed_warnings: set[tuple[str, str, str | None]] = set()
         self._printed_records: dict[tuple[str, str], object] = {}
@@ -163,10 +167,21 @@ class LineRenderer(Renderer):
         for step in self.view.list_steps("running"):
             if self._omits_routine and step.elapsed(now) < WAITING_LINE_INTERVAL:
                 continue
+            if step.awaited_nodes:
+                self._print_node_waits(step, now)
+                continue
             last_printed, last_reasons = self._printed_waits.get(step.id, (float("-inf"), ()))
             if step.waiting_for not in ((), last_reasons) and now - last_printed >= WAITING_LINE_INTERVAL:
                 self._printed_waits[step.id] = (now, step.waiting_for)
                 text = f"{self.view.name(step)} is waiting for: {few(step.waiting_for)}"
+                self._print_line(now, step.cluster, ("waiting", style("waiting")), text)
+
+    def _print_node_waits(self, step: StepView, now: float) -> None:
+        for node, reason in zip(step.awaited_nodes, step.waiting_for, strict=False):
+            if now - self._printed_nodes.get((node.node, node.channel), float("-inf")) >= NODE_LINE_INTERVAL:
+                self._printed_nodes[node.node, node.channel] = now
+                self._printed_waits[step.id] = (now, step.waiting_for)
+                text = f"{self.view.name(step)} is waiting for {reason}"
                 self._print_line(now, step.cluster, ("waiting", style("waiting")), text)
 
     def _print_step_finished(self, event: events.StepFinished) -> None:

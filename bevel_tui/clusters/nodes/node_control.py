@@ -13,8 +13,11 @@ from collections.abc import Awaitable, Callable, Collection, Sequence
 from typing import Any, TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod, is_ready
+from bevel_tui.clusters.nodes.catch_up_watch import POLL_SECONDS
+from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod, find_pod_rebuild, is_ready
 from bevel_tui.clusters.wait_until_gone import wait_for_pods
+from bevel_tui.network.catch_up import CatchUpTracker, NodeReading
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Object, Pod
@@ -109,21 +112,33 @@ async def wait_until_working(
 ) -> None:
     """Wait until all of the node's pods are working, ignoring those in `former_uids`.
 
-    Raise BevelError on timeout, and ApiError if a request fails.
+    The `seconds` start again for as long as the node is rebuilding its ledger. Raise BevelError on timeout, and
+    ApiError if a request fails.
     """
     loop = asyncio.get_running_loop()
     ready_since = math.inf
+    tracker = CatchUpTracker()
     try:
-        async with asyncio.timeout(seconds):
+        async with asyncio.timeout(seconds) as limit:
             while True:
                 pods = await _wait_for_pods(node, lambda pods: _are_ready(node, pods, former_uids))
                 ready_since = min(ready_since, loop.time())
                 new_pods = [pod for pod in pods if is_ready(pod) and pod.uid not in former_uids]
                 if all([await evaluate_pod(node, pod, loop.time() - ready_since) == "working" for pod in new_pods]):
                     return
-                await asyncio.sleep(_POLL_INTERVAL)
+                if tracker.record(loop.time(), await _read_rebuilds(node, new_pods)):
+                    limit.reschedule(loop.time() + seconds)
+                await asyncio.sleep(POLL_SECONDS if tracker.list_backlogs() else _POLL_INTERVAL)
     except TimeoutError:
         raise _make_timeout_error(node, "was not ready", seconds) from None
+
+
+async def _read_rebuilds(node: NodePods, pods: Sequence[Pod]) -> dict[LedgerNode, NodeReading]:
+    readings = {}
+    for pod in pods:
+        key = LedgerNode("", node.access.name, node.namespace, pod.name, node.role)
+        readings[key] = NodeReading(rebuild=await find_pod_rebuild(node, pod))
+    return readings
 
 
 def _are_ready(node: NodePods, pods: Sequence[Pod], former_uids: Collection[str] = ()) -> bool:

@@ -13,10 +13,11 @@ from dataclasses import dataclass
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.node_queries import query_process
-from bevel_tui.clusters.nodes.node_roles import STARTUP_LOG_TIMEOUT, reports_consensus, reports_start
+from bevel_tui.clusters.nodes.node_roles import STARTUP_LOG_TIMEOUT, read_rebuild, reports_consensus, reports_start
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import State
 from bevel_tui.plan.observed.node_roles import find_consensus_container, find_endorser
+from bevel_tui.platforms.common.checks import LedgerRebuild
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import Object, Pod
@@ -85,10 +86,16 @@ async def evaluate_pod(node: NodePods, pod: Object, waited: float | None = None)
     pod = Pod(pod)
     if not is_ready(pod):
         return "down"
-    has_started = await _has_started(node, pod, waited)
+    has_started = await _has_started(node, pod, waited) and await find_pod_rebuild(node, pod) is None
     if (has_started or waited is None) and await _has_hung_process(node, pod):
         return "down"
     return "working" if has_started else "unknown"
+
+
+async def find_pod_rebuild(node: NodePods, pod: Pod) -> LedgerRebuild | None:
+    """Return the rebuild that keeps a ready pod from working, if any. May raise ApiError."""
+    recovery = platform(node.network.platform.type).checks().recovery if node.network else None
+    return await read_rebuild(node.access.client, pod, recovery)
 
 
 async def _has_started(node: NodePods, pod: Pod, waited: float | None) -> bool:

@@ -13,9 +13,11 @@ from functools import partial
 from typing import Literal
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.nodes.catch_up_watch import IDLE_POLL_SECONDS, CatchUpWatch
 from bevel_tui.clusters.nodes.ledger_voters import VoterReader
 from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.network import ledger_quorum, stop_rule
+from bevel_tui.network.catch_up import describe_wait
 from bevel_tui.network.ledger_quorum import VoterList
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_services
@@ -29,12 +31,14 @@ from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
-#: seconds to wait for unavailable nodes before giving up on a stop; longer than a drain takes
+#: seconds to wait for unavailable nodes that make no progress before giving up on a stop; longer than a drain takes
 TIMEOUT_SECONDS = 300.0
 #: seconds for a gateway to pick up a restarted peer, and for the other peers' metrics to catch up
 PEER_SETTLE_SECONDS = 5.0
 #: seconds to wait for the peers to rediscover each other; they retry their connections every 25 seconds
 _DISCOVERY_TIMEOUT = 60.0
+#: seconds between reports on a node that is catching up
+_PROGRESS_INTERVAL = 60.0
 #: seconds between polls
 _POLL_INTERVAL = 1.0
 #: A long wait slows down to this interval, because each poll opens a connection to every voter.
@@ -118,6 +122,7 @@ class NodeStops:
         self._reader = NodeReader(network, {s.id: s for s in steps if isinstance(s, ReleaseStep)}, clusters)
         self._nodes = {node.id: node for service in self._services for node in service.quorum.list_nodes()}
         self._voters = VoterReader(network, steps, clusters)
+        self._catch_up = CatchUpWatch(network, steps, clusters)
         self._assumptions: set[str] = set()
         #: how many peers each peer knew on each channel before the first stop
         self._known_peers: asyncio.Task[dict[tuple[LedgerNode, str], int]] | None = None
@@ -264,11 +269,20 @@ class NodeStops:
         began = loop.time()
         deadline = began + TIMEOUT_SECONDS
         reported_text = ""
+        next_progress_report = began
         while True:
             quorums = await read_quorums()
             objection = find_quorum_shortfall(quorums.services, node, quorums.assume_states())
             if objection is None:
                 break
+            if loop.time() - began >= IDLE_POLL_SECONDS:
+                await self._catch_up.refresh_if_due()
+            for backlog in self._catch_up.list_progressing(missing.id for missing in objection.missing):
+                deadline = max(deadline, backlog.progressed_at + TIMEOUT_SECONDS)
+                if loop.time() >= next_progress_report:
+                    next_progress_report = loop.time() + _PROGRESS_INTERVAL
+                    awaited = describe_wait(backlog.progress)
+                    yield StopReport("waits", f"Before stopping {node}, waiting for {awaited}.", awaited)
             if loop.time() >= deadline:
                 raise self._make_error(node, objection)
             text = f"Waiting to stop {node}: {objection}."

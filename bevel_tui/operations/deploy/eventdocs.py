@@ -50,6 +50,7 @@ def document() -> str:
     for part in (
         events.PlannedStep,
         ChangeRow,
+        events.NodeProgress,
         events.DnsRecord,
         events.DnsChange,
         events.EndpointSummary,

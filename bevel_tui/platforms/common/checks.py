@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Literal, Protocol
 
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.exposure import NamespaceObjects
@@ -110,6 +110,23 @@ class HealthChecks(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
+class LedgerRebuild:
+    """A node's pass through the blocks that it already has. It has reached `block`, and serves nothing until the end."""
+
+    activity: Literal["rebuilding-index", "rebuilding-databases"]
+    block: int
+    last_block: int | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class JobNeeds:
+    """The roles of the nodes that must have the newest blocks before a Job starts, and of those that must only serve."""
+
+    caught_up: tuple[str, ...] = ()
+    serving: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
 class LedgerRecovery:
     """What a deployment needs to know to bring back voters that have lost data.
 
@@ -126,6 +143,10 @@ class LedgerRecovery:
     """Names what a channel loses if it goes back to a backup. It takes the backup's preset and the current one."""
     transaction_charts: frozenset[str] = frozenset()
     """The charts whose Jobs must run again if the ledger goes back to a time before they ran."""
+    job_needs: Mapping[str, JobNeeds] = field(default_factory=dict)
+    """By chart, for the Jobs that give up after a few attempts instead of waiting for their nodes."""
+    find_rebuild: Callable[[Sequence[str]], LedgerRebuild | None] | None = None
+    """Takes the end of the log of the container that listens on `port`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -153,6 +153,8 @@ def _draw_step_detail(step: StepView) -> Span:
         return ("", "")  # the side panel shows the cause
     if step.ended:
         return (step.reason or "", "dim")
+    if step.awaited_nodes:
+        return (f"waiting for {step.waiting_for[0]}", "")
     if step.findings:
         return (name_problem(step), style("warning"))
     return (f"waiting for {step.waiting_for[0]}" if step.waiting_for and step.kind != "check" else "", "")

@@ -192,6 +192,8 @@ def _describe_timing(step: StepView, now: float) -> str:
     attempt_text = f", attempt {step.attempt}" if step.attempt > 1 else ""
     if step.budget is None:
         return f"{spent} elapsed{attempt_text}"
+    if step.awaited_nodes or step.elapsed(now) > step.budget + 1:
+        return f"{spent} elapsed, limit {clock(step.budget)} without progress{attempt_text}"
     return f"{spent} elapsed, limit {clock(step.budget)}{attempt_text}"
 
 

@@ -74,6 +74,10 @@ class JobErrors:
         repeated_error.silent = not failed
         errors_by_container[container] = repeated_error
 
+    def forget(self) -> None:
+        """Discard the errors so far, because their cause may be passing."""
+        self._latest.clear()
+
     def findings(
         self, cluster: str, jobs: Iterable[ObjectRef], missing: tuple[ObjectRef, ...]
     ) -> Iterator[FindingDraft]:
@@ -101,6 +105,8 @@ def _describe_error(
     else:
         cause = f"Job {job.name} failed: {error.line}"
     advice = "Fix the error shown in the log, then deploy again. For details, run: "
+    if not is_terminal:
+        advice = "No action is needed yet, because the Job may succeed on its next attempt. For details, run: "
     arguments = f"logs job/{job.name} --all-containers"
     if not error.evidence:
         advice = "To see why its pod exited, run: "

@@ -7,7 +7,7 @@ so that a hook that cannot succeed fails the step without waiting for Helm's tim
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
 
@@ -23,6 +23,7 @@ from bevel_tui.operations.deploy.install.wait_for_ledger import select_first_joi
 from bevel_tui.operations.deploy.install.wait_until_ready import STOPPED_WAIT, ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
+from bevel_tui.operations.deploy.run.wait_for_nodes import follow_nodes, plan_job_wait
 from bevel_tui.plan.decide import gateway_users, loss_gate
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.repair_table import TABLE, hooks_of
@@ -33,6 +34,7 @@ from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import helm
+from bevel_tui.tasks import run_tasks
 
 #: Helm's hook timeout is this many seconds shorter than the time left for the step.
 _TIMEOUT_MARGIN_SECONDS = 10.0
@@ -40,6 +42,8 @@ _TIMEOUT_MARGIN_SECONDS = 10.0
 _TIMEOUT_EXTENSION_SECONDS = 86400.0
 #: The hook timeout, in seconds, for a step that has no timeout.
 _HOOK_TIMEOUT = 900
+#: How long a step retains its slot while it waits for nodes.
+_SLOT_SECONDS = 30.0
 #: Seconds between reads of a restarted node's log.
 _POLL_INTERVAL_SECONDS = 1.0
 
@@ -49,10 +53,17 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
 
     `budget` is in seconds. Raises ApiError or BevelError.
     """
-    deadline = None if budget is None else asyncio.get_running_loop().time() + budget
+    async with run_tasks(follow_nodes(ctx)):
+        return await _apply_decision(ctx, step, hold, budget)
+
+
+async def _apply_decision(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: float | None) -> Result:
+    deadline = partial(_find_deadline, ctx, asyncio.get_running_loop().time(), budget)
     decision = _decide_with_files(ctx, step, ctx.decisions[step.id])
     if decision.action == "refuse":
         return _describe_refusal(ctx, step, decision)
+    if not await _wait_for_nodes(ctx, step, hold):
+        return Result("cancelled", "stopped while waiting for nodes to catch up")
     first_joins = select_first_joins(ctx, step)
     if first_joins is not None:
         failure = await _install_first_joins(ctx, first_joins, decision, deadline)
@@ -83,6 +94,24 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
     return unfinished or Result("ok" if is_changed else "unchanged")
 
 
+def _find_deadline(ctx: RunContext, started: float, budget: float | None) -> float | None:
+    """Return when the step times out, unless more progress is made."""
+    return None if budget is None else max(started, ctx.work.progressed_at) + budget
+
+
+async def _wait_for_nodes(ctx: RunContext, step: ReleaseStep, hold: TaskHold) -> bool:
+    """Wait for the nodes that the release's Jobs need. Return False if the run is stopped meanwhile."""
+    wait = plan_job_wait(ctx, step)
+    if wait is None:
+        return True
+    # A long wait must not keep other releases from using Helm.
+    timer = asyncio.get_running_loop().call_later(_SLOT_SECONDS, hold.release)
+    try:
+        return await wait.run() or not ctx.cancel.stopping.is_set()
+    finally:
+        timer.cancel()
+
+
 def _decide_with_files(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Decision:
     """Return the decision, changed to an upgrade if the release's handoff files changed during this run.
 
@@ -101,7 +130,7 @@ def _require_upgrade(step: ReleaseStep, decision: Decision) -> Decision:
 
 
 async def _install_first_joins(
-    ctx: RunContext, step: ReleaseStep, decision: Decision, deadline: float | None
+    ctx: RunContext, step: ReleaseStep, decision: Decision, deadline: Callable[[], float | None]
 ) -> Result | None:
     """Join only some orderers to a channel. Return None when they have joined, or the step's result otherwise."""
     if decision.action == "none":
@@ -112,7 +141,7 @@ async def _install_first_joins(
 
 
 async def _install(
-    ctx: RunContext, step: ReleaseStep, decision: Decision, waiting: ReleaseWait, deadline: float | None
+    ctx: RunContext, step: ReleaseStep, decision: Decision, waiting: ReleaseWait, deadline: Callable[[], float | None]
 ) -> Result | None:
     """Install, upgrade or repair the release with Helm. Return None on success, or the step's result otherwise."""
     if not await wait_for_names(ctx, step):
@@ -120,7 +149,7 @@ async def _install(
     unfinished = await wait_for_turn(ctx, step)
     if unfinished is not None:
         return unfinished
-    hook_timeout = _choose_hook_timeout(deadline, extendable=ctx.control is not None)
+    hook_timeout = _choose_hook_timeout(deadline(), extendable=ctx.control is not None)
     ctx.progress.changed.add(step.id)
     await wait_for_deleted_objects(ctx, step, waiting.objects.object_cache, repaired=decision.action == "repair")
     if decision.action == "install":

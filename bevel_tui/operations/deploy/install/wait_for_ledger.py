@@ -7,12 +7,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.jobs import replace_job
+from bevel_tui.clusters.nodes.catch_up_watch import POLL_SECONDS
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
+from bevel_tui.network.catch_up import Backlog, describe_wait
 from bevel_tui.operations.deploy.install.mounted_objects import create_deleted
 from bevel_tui.operations.deploy.install.reset_raft_leader import restart_other_nodes
 from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.operations.deploy.run.wait_for_nodes import choose_stall_time, report_progress
 from bevel_tui.plan.decide.decision import LedgerWait
 from bevel_tui.plan.decide.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.decide.start_verdict import LedgerCopy
@@ -68,7 +71,7 @@ def select_first_joins(ctx: RunContext, step: ReleaseStep) -> ReleaseStep | None
 
 
 async def _wait_for_blocks(ctx: RunContext, step: ReleaseStep, wait: LedgerWait) -> Result | None:
-    """Wait until the awaited nodes have the newest block. Every block that they download resets the timeout."""
+    """Wait until the awaited nodes have the newest block. The timeout only counts time without progress."""
     verdict = wait.verdict
     is_open_ended = verdict.danger == "unknown-height" and not verdict.is_raft
     block = max(verdict.block, 1) if is_open_ended else verdict.block
@@ -85,25 +88,54 @@ async def _wait_for_blocks(ctx: RunContext, step: ReleaseStep, wait: LedgerWait)
             earlier = heights.get(copy, -1)
             if earlier < height and (earlier < block or is_open_ended):
                 progressed_at = loop.time()
+                ctx.work.report_progress()
             heights[copy] = max(earlier, height)
         lagging = [copy for copy in wait.awaited if not _has_caught_up(copy, readings.get(copy), block)]
+        backlogs = await _list_backlogs(ctx, lagging)
+        progressed_at = max([progressed_at, *(one.progressed_at for one in backlogs if one.is_rebuild)])
         quiet_seconds = loop.time() - progressed_at
         if not lagging and (not is_open_ended or quiet_seconds >= _QUIET_SECONDS or _has_quorum(wait)):
             return None
-        progress = [
-            f"{one.node.release} to download the ledger: block {heights.get(one, 0)} of {block}" for one in lagging
-        ]
-        progress = progress or ["any newer blocks from the nodes that cannot be queried"]
+        others = _describe_others(lagging, backlogs, heights, block)
+        progress = [*(describe_wait(one.progress) for one in backlogs), *others]
         if progress != reported:
-            ctx.report_wait(step, *progress)
+            report_progress(ctx, step, backlogs, *others)
         reported = progress
-        if lagging and quiet_seconds > choose_retry_time(ctx.network):
-            responding = [copy for copy in lagging if copy in readings]
-            if responding:
-                return _describe_stalled_sync(ctx, wait, responding, block)
+        responding = [copy for copy in lagging if copy in readings]
+        if responding and quiet_seconds > choose_stall_time(ctx.network):
+            return _describe_stalled_sync(ctx, wait, responding, block)
+        if lagging and not responding and quiet_seconds > _choose_silence_time(ctx, lagging):
             return _check_silent_nodes(ctx, wait, lagging)
         if await ctx.cancel.pause(_BLOCK_POLL_SECONDS):
             return Result("cancelled", "stopped while other nodes were downloading the ledger")
+
+
+async def _list_backlogs(ctx: RunContext, lagging: Sequence[LedgerCopy]) -> list[Backlog]:
+    if not lagging:
+        return []
+    await ctx.catch_up.refresh(POLL_SECONDS)
+    return ctx.catch_up.list_progressing(copy.node.id for copy in lagging)
+
+
+def _describe_others(
+    lagging: Sequence[LedgerCopy], backlogs: Sequence[Backlog], heights: Mapping[LedgerCopy, int], block: int
+) -> list[str]:
+    """Describe what a stage is waiting for, apart from the `backlogs`."""
+    if not lagging:
+        return ["any newer blocks from the nodes that cannot be queried"]
+    busy_ids = {backlog.node.id for backlog in backlogs}
+    idle = [copy for copy in lagging if copy.node.id not in busy_ids]
+    return [f"{copy.node.release} to download the ledger: block {heights.get(copy, 0)} of {block}" for copy in idle]
+
+
+def _list_opening(ctx: RunContext, copies: Sequence[LedgerCopy]) -> list[LedgerCopy]:
+    """Of the nodes that report no block, return those that do respond, and so may still be opening their ledger."""
+    responding_ids = {node.id for node in ctx.catch_up.tracker.readings}
+    return [copy for copy in copies if copy.node.id in responding_ids]
+
+
+def _choose_silence_time(ctx: RunContext, silent: Sequence[LedgerCopy]) -> float:
+    return choose_stall_time(ctx.network) if _list_opening(ctx, silent) else choose_retry_time(ctx.network)
 
 
 async def _read_channel(ctx: RunContext, wait: LedgerWait) -> Mapping[LedgerCopy, LedgerMetrics]:
@@ -132,11 +164,19 @@ def _check_silent_nodes(ctx: RunContext, wait: LedgerWait, silent: Sequence[Ledg
     kept = {voter.node for voter in wait.verdict.voters if voter.volume == "kept"}
     if OLDER_VOLUME in ctx.proposal.command.allowed or wait.verdict.service.quorum.is_met(kept):
         return None
+    remedy = (
+        "Check that these nodes run (bevel-tui status) and that you have permission for pods/portforward, then deploy "
+        f"again. If their logs show that they have caught up, add: --allow-destructive {OLDER_VOLUME}"
+    )
+    if _list_opening(ctx, silent):
+        remedy = (
+            "A node responds before it has opened its ledger, which takes long if it must rebuild its index. "
+            "Check its log, and deploy again when it has finished starting."
+        )
     return Result.failed(
         f"Cannot read the newest block of {join_names([copy.node.release for copy in silent])}. "
         "Starting more voters now could start a second ledger.",
-        "Check that these nodes run (bevel-tui status) and that you have permission for pods/portforward, then deploy "
-        f"again. If their logs show that they have caught up, add: --allow-destructive {OLDER_VOLUME}",
+        remedy,
         code=Code.DESTRUCTIVE,
     )
 

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 
 from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
+from bevel_tui.network.catch_up import Backlog, describe_wait
 from bevel_tui.operations.deploy.install.earlier_failures import EarlierFailures, OldFindings
 from bevel_tui.operations.deploy.install.outdated_pods import find_outdated_pods
 from bevel_tui.operations.deploy.install.release_logs import ReleaseLogs
@@ -19,6 +20,7 @@ from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilest
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.operations.deploy.run.wait_for_nodes import list_needed_nodes, report_progress
 from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.events import FindingRaised, ResourceChanged
 from bevel_tui.records.findings import Finding, FindingDraft, list_causes
@@ -41,6 +43,8 @@ _MAX_REASONS_SHOWN = 8
 _WATCH_DEPENDENCIES_AFTER = 10.0
 #: After this many seconds without progress, also consider dependencies that the release only needed a milestone from.
 _STUCK_AFTER = 30.0
+#: The failures of a container that another attempt does not cure.
+_LASTING_POD_CODES = frozenset({"POD-OOM", "POD-START", "POD-CFG"})
 STOPPED_WAIT = Result("cancelled", "stopped after Helm finished, while waiting for objects to become ready")
 #: The delays, in seconds, before the first, second and third rerun of a completed Job. Watches can lag, and a CA or DNS
 #: name may not be available yet.
@@ -63,6 +67,7 @@ class ReleaseWait:
     _states: dict[ObjectRef, Readiness] = field(default_factory=dict)
     _state_changed_at: float = field(default_factory=lambda: asyncio.get_running_loop().time())
     _complete_since: float | None = None
+    _node_ids: list[str] | None = None
     _reported_reasons: tuple[str, ...] = ()
     _reported_findings: set[tuple[str, str, str, str]] = field(default_factory=set)
 
@@ -215,7 +220,11 @@ class ReleaseWait:
             snapshot = self.objects.take_snapshot()
         if self.step.id not in self.ctx.started_releases and self._has_started_container(snapshot):
             self.ctx.started_releases.add(self.step.id)
+        if self._list_backlogs():  # the same attempt may succeed once the nodes have caught up
+            self.logs.job_errors.forget()
         drafts = [*self._find_job_errors(hooks=helm), *self._diagnose(snapshot, hooks=helm)]
+        if not any(draft.terminal for draft in drafts):
+            drafts = [draft for draft in drafts if not self._is_about_failed_attempt(snapshot, draft)]
         findings = [finish_finding(draft, CommandAccess(self.objects.access.context)) for draft in drafts]
         self._report_findings(findings)
         self._report_reasons(findings, helm=helm)
@@ -224,6 +233,26 @@ class ReleaseWait:
                 self.logs.report_failure(snapshot, finding)
                 return finding
         return None
+
+    def _is_about_failed_attempt(self, snapshot: ClusterSnapshot, finding: FindingDraft) -> bool:
+        """Return whether an error only explains why an attempt of one of the release's Jobs has failed.
+
+        The next attempt may succeed, so `job_errors` just warns until the Job has failed for good.
+        """
+        pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
+        if pod is None or finding.severity != "error" or finding.code in _LASTING_POD_CODES:
+            return False
+        workload = find_workload(snapshot, pod, "Pod")
+        has_exited = any((status.terminated or status.last_terminated).exit_code for status in pod.all_statuses)
+        return has_exited and workload.kind == "Job" and workload in self.objects.own_workloads(hooks=True)
+
+    def _list_backlogs(self) -> list[Backlog]:
+        """Return the backlogs on which the nodes that the release needs are making progress."""
+        if not self.ctx.catch_up.list_backlogs():
+            return []
+        if self._node_ids is None:
+            self._node_ids = [node.id for node in list_needed_nodes(self.ctx, self.step)]
+        return self.ctx.catch_up.list_progressing(self._node_ids)
 
     def _has_started_container(self, snapshot: ClusterSnapshot) -> bool:
         own_workloads = self.objects.own_workloads(hooks=True)
@@ -323,9 +352,11 @@ class ReleaseWait:
         reasons += self._list_awaited_objects(helm=helm)
         if len(reasons) > _MAX_REASONS_SHOWN:
             reasons = [*reasons[:_MAX_REASONS_SHOWN], f"and {len(reasons) - _MAX_REASONS_SHOWN} more"]
-        if reasons and tuple(reasons) != self._reported_reasons:
-            self._reported_reasons = tuple(reasons)
-            self.ctx.report_wait(self.step, *reasons)
+        backlogs = self._list_backlogs()
+        all_reasons = (*(describe_wait(backlog.progress) for backlog in backlogs), *reasons)
+        if reasons and all_reasons != self._reported_reasons:
+            self._reported_reasons = all_reasons
+            report_progress(self.ctx, self.step, backlogs, *reasons)
 
     def _list_awaited_objects(self, *, helm: bool) -> Iterator[str]:
         for ref, state in self._states.items():

@@ -8,7 +8,7 @@ in one step per cluster, whereas a deployment uses separate steps (see `cross_cl
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -22,6 +22,7 @@ from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
+from bevel_tui.operations.deploy.run.wait_for_nodes import NodeWait, is_ledger_new, wait_until_caught_up
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import Ready
@@ -82,6 +83,7 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
             waiting_for = tuple(f"{name} to finish" for name in missing)
             ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
             await ctx.progress.wait_for_success(awaited_releases)
+        await _wait_for_rebuilds(ctx, step, awaited_releases)
 
     settings = CheckSettings(
         reach=ctx.tools.reach,
@@ -91,7 +93,7 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
         hosts=ctx.progress.hosts,
         rounds=ctx.checks.results,
         retry=choose_retry_time(ctx.network),
-        ready=ready if ctx.progress.find_unfinished(needs) else None,
+        ready=ready if ctx.progress.find_unfinished(needs) or _list_rebuilding_candidates(ctx, needs) else None,
     )
 
     async def skip_after_failure() -> Result:
@@ -105,6 +107,27 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
     return await ctx.cancel.unless_stopped(check_unless_skipped()) or STOPPED
 
 
+def _list_rebuilding_candidates(ctx: RunContext, step_ids: Collection[str]) -> list[str]:
+    """Return the nodes among these steps that this run has started, if such nodes rebuild anything."""
+    changed_ids = ctx.progress.changed.intersection(step_ids)
+    recovery = platform(ctx.network.platform.type).checks().recovery
+    if not changed_ids or is_ledger_new(ctx) or recovery is None or recovery.find_rebuild is None:
+        return []
+    return [node.id for node in ctx.catch_up.nodes if node.id in changed_ids]
+
+
+async def _wait_for_rebuilds(ctx: RunContext, step: CheckStep, step_ids: Collection[str]) -> None:
+    await NodeWait(ctx, step, (), _list_rebuilding_candidates(ctx, step_ids)).run()
+
+
+async def _has_caught_up_since(ctx: RunContext, step: CheckStep) -> bool:
+    """Wait for the cluster's nodes that are making progress, and return whether there were any."""
+    await ctx.catch_up.refresh(0.0)
+    node_ids = [node.id for node in ctx.catch_up.nodes if node.cluster == step.cluster]
+    progressing_ids = [backlog.node.id for backlog in ctx.catch_up.list_progressing(node_ids)]
+    return bool(progressing_ids) and await wait_until_caught_up(ctx, step, progressing_ids)
+
+
 async def _check_components(
     ctx: RunContext, step: CheckStep, settings: CheckSettings, answered: Callable[[RunContext, CheckStep], None]
 ) -> Result:
@@ -114,6 +137,8 @@ async def _check_components(
     if result.outcome == "failed" and ctx.progress.find_unfinished(needs):
         await ctx.progress.wait_for_success(needs)  # they can take minutes, and may fix the failure
         result = await run_checks(replace(settings, ready=None, retry=0.0), ctx.access(step), step)
+    if result.outcome == "failed" and await _has_caught_up_since(ctx, step):
+        result = await run_checks(replace(settings, ready=None), ctx.access(step), step)
     if result.outcome == "ok":
         answered(ctx, step)
     await ctx.progress.wait_for_success(needs)

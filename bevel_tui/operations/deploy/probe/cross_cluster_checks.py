@@ -31,13 +31,14 @@ from bevel_tui.operations.deploy.run.check_barriers import CheckProgress, CheckR
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.operations.deploy.run.wait_for_nodes import is_ledger_new, wait_until_caught_up
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.reissued_certificates import REISSUED
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, FindingRaised
-from bevel_tui.records.steps import CheckStep, Step
+from bevel_tui.records.steps import CheckStep, ReleaseStep, Step
 from bevel_tui.tasks import stop_tasks
 
 #: The estimated duration of the in-cluster checks.
@@ -105,6 +106,20 @@ def _should_check_inside(ctx: RunContext) -> bool:
     if vantage is not None:
         return vantage != "here"
     return bool(ctx.progress.changed or ctx.proposal.removed or ctx.checks.pending_clusters or ctx.checks.failed_marks)
+
+
+def _list_awaited_nodes(ctx: RunContext) -> list[str]:
+    """Return the nodes that must catch up before the final checks.
+
+    These are all nodes if a test transaction must reach them, and otherwise those of the organizations that changed.
+    """
+    if is_ledger_new(ctx):
+        return []
+    changed = [ctx.progress.steps.get(name) for name in (*ctx.progress.changed, *ctx.proposal.repairs)]
+    organizations = {step.organization for step in changed if isinstance(step, ReleaseStep)}
+    if ctx.checks.needs_transaction or ctx.checks.pending_clusters:
+        return [node.id for node in ctx.catch_up.nodes if node.managed or ctx.checks.needs_transaction]
+    return [node.id for node in ctx.catch_up.nodes if node.organization in organizations] if organizations else []
 
 
 def _has_final_results(ctx: RunContext) -> bool:
@@ -176,6 +191,7 @@ class _FinalCheck:
         step = self._step
         rounds = self._rounds
         loop = asyncio.get_running_loop()
+        await wait_until_caught_up(ctx, step, _list_awaited_nodes(ctx))
         if rounds.well:
             self._start_early()
         if not _has_final_results(ctx):

@@ -112,10 +112,11 @@ def describe_validator(ctx: RunContext, validator: ReleaseStep) -> NodePods:
 
 
 async def wait_until(ctx: RunContext, is_reached: Callable[[], Awaitable[bool]], seconds: float) -> bool:
-    """Poll `is_reached` until it is true. Return False if `seconds` pass or the user stops the run first."""
+    """Poll `is_reached` until it is true. Return False if `seconds` pass without progress, or the run stops."""
     loop = asyncio.get_running_loop()
-    deadline = loop.time() + seconds
+    started = loop.time()
     while not await is_reached():
+        deadline = max(started, ctx.work.progressed_at) + seconds
         if loop.time() > deadline or await ctx.cancel.pause(_POLL_INTERVAL_SECONDS):
             return False
     return True

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.nodes.catch_up_watch import CatchUpWatch
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.options import RunOptions
@@ -24,6 +25,7 @@ from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ObjectRef, Step, StepNeed
 
@@ -83,6 +85,22 @@ class RunContext:
     query_locks: dict[str, asyncio.Lock] = field(default_factory=lambda: defaultdict(asyncio.Lock))
     #: The clusters in which no pod could be started to run that query.
     unqueried_clusters: set[str] = field(default_factory=set)
+    #: When `wait_for_nodes` last gave up on each node, by step ID.
+    stalled_nodes: dict[str, float] = field(default_factory=dict)
+    _catch_up: CatchUpWatch | None = None
+
+    @property
+    def catch_up(self) -> CatchUpWatch:
+        """Follows the nodes that are catching up, and restarts the time limits whenever one makes progress."""
+        if self._catch_up is None:
+            steps = self.proposal.all_steps
+            on_progress = self.work.report_progress
+            self._catch_up = CatchUpWatch(self.network, steps, self.clusters, on_progress, self._is_installed)
+        return self._catch_up
+
+    def _is_installed(self, node: LedgerNode) -> bool:
+        decision = self.decisions.get(node.id)
+        return not node.managed or decision is None or bool(decision.records) or node.id in self.progress.changed
 
     async def evaluate(self, rule: Callable[[Proposal], T], readers: Readers | None = None) -> T:
         """Apply a pure rule to the proposal, using the current state of the clusters. Raises BevelError."""

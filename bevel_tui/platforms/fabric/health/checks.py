@@ -6,13 +6,14 @@ import json
 from functools import partial
 
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
-from bevel_tui.platforms.common.checks import Checks, LedgerRecovery
+from bevel_tui.platforms.common.checks import Checks, JobNeeds, LedgerRecovery
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.pod_commands import PodRunner
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures, probe_log_level
 from bevel_tui.platforms.fabric.health.node_figures import read_page, read_requests
 from bevel_tui.platforms.fabric.health.probes import fabric_operations, probe_ca, probe_grpc
+from bevel_tui.platforms.fabric.health.rebuilds import find_rebuild
 from bevel_tui.platforms.fabric.health.relay import describe_relay
 from bevel_tui.platforms.fabric.health.transaction import prove
 from bevel_tui.platforms.fabric.names import chaincodes, channels, list_partners, split_by_channel
@@ -29,6 +30,13 @@ from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import Endpoint
 
 OPERATIONS = "fabric-operations"
+_JOB_NEEDS = {
+    # the other orderers may need this Job before they can elect a leader and catch up
+    "fabric-osnadmin-channel-create": JobNeeds(serving=("orderer",)),
+    **dict.fromkeys(("fabric-channel-create", "fabric-channel-join"), JobNeeds(("orderer",), ("peer",))),
+    **dict.fromkeys(("fabric-chaincode-install", "fabric-external-chaincode-install"), JobNeeds(serving=("peer",))),
+    **dict.fromkeys((*TRANSACTION_CHARTS, "fabric-chaincode-invoke"), JobNeeds(("orderer", "peer"))),
+}
 
 
 async def _probe_operations(endpoint: Endpoint, target: Target, trust: Trust | None, pause: float = 1.0) -> ProbeResult:
@@ -107,7 +115,16 @@ CHECKS = Checks(
     compare=(compare_nodes,),
     common=describe_channels,
     node_metrics=_describe_metrics,
-    recovery=LedgerRecovery(OPERATIONS, 9443, _read_heights, list_partners, list_undone_changes, TRANSACTION_CHARTS),
+    recovery=LedgerRecovery(
+        OPERATIONS,
+        9443,
+        _read_heights,
+        list_partners,
+        list_undone_changes,
+        TRANSACTION_CHARTS,
+        _JOB_NEEDS,
+        find_rebuild,
+    ),
     pod_transaction=prove,
     exposure_probes={OPERATIONS: probe_log_level},
     find_exposures=find_exposures,
