@@ -15,6 +15,7 @@ from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.operations.deploy.install.apply_release import apply_release
+from bevel_tui.operations.deploy.install.begin_catch_up import begin_catch_up
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.install.reset_round_timers import resume_ledger
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_turn
@@ -86,6 +87,7 @@ async def _apply_decision(ctx: RunContext, step: ReleaseStep, hold: TaskHold, bu
         if failure:
             return failure
     hold.release()
+    await begin_catch_up(ctx, step)
     waiting.parts.reached("applied")
     unfinished = await waiting.until()
     if unfinished is None and decision.action != "none" and step.id in ctx.schedule.in_turn:

@@ -12,6 +12,7 @@ from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
 from bevel_tui.network.catch_up import Backlog, describe_wait
 from bevel_tui.operations.deploy.install.mounted_objects import create_deleted
 from bevel_tui.operations.deploy.install.reset_raft_leader import restart_other_nodes
+from bevel_tui.operations.deploy.install.wait_for_new_block import wait_for_new_block
 from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
@@ -46,7 +47,7 @@ async def wait_for_ledger_sync(ctx: RunContext, step: ReleaseStep) -> Result | N
     await create_deleted(ctx, step)
     returning = ctx.proposal.returning
     for wait in returning.waits.get(step.id, ()):
-        failure = await _wait_for_blocks(ctx, step, wait)
+        failure = await wait_for_new_block(ctx, step, wait) or await _wait_for_blocks(ctx, step, wait)
         if failure:
             return failure
     if returning.forgetful is not None:
@@ -161,8 +162,7 @@ def _has_quorum(wait: LedgerWait) -> bool:
 
 def _check_silent_nodes(ctx: RunContext, wait: LedgerWait, silent: Sequence[LedgerCopy]) -> Result | None:
     """Return a failure unless the voters may start although the heights of the `silent` nodes are unknown."""
-    kept = {voter.node for voter in wait.verdict.voters if voter.volume == "kept"}
-    if OLDER_VOLUME in ctx.proposal.command.allowed or wait.verdict.service.quorum.is_met(kept):
+    if OLDER_VOLUME in ctx.proposal.command.allowed:
         return None
     remedy = (
         "Check that these nodes run (bevel-tui status) and that you have permission for pods/portforward, then deploy "
