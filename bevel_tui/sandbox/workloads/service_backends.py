@@ -54,6 +54,8 @@ def find_service_component(world: World, site: Site, namespace: str, name: str, 
 
 def find_pod_component(world: World, site: Site, pod: Object, port: int) -> Component | None:
     """Return the component that listens on a pod's port, or None if there is none."""
+    if world.only_ports and world.only_ports.get(pod["metadata"]["uid"], port) != port:
+        return None
     kind, workload = workload_of(site.view, pod)
     is_known_chart = False
     for container in pod["spec"].get("containers") or ():

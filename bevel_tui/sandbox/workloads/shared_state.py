@@ -196,6 +196,8 @@ class World:
     mounted: dict[str, dict[str, bytes]] = field(default_factory=dict)
     #: The time (`clock.now`) at which a server container became ready, by pod UID.
     ready_since: dict[str, float] = field(default_factory=dict)
+    #: The only port that a server listens on while it is busy with its start, by pod UID.
+    only_ports: dict[str, int] = field(default_factory=dict)
     #: The `data` of a server container's certificate Secrets at startup, by pod UID and then by Secret name.
     startup_tls_secrets: dict[str, dict[str, dict[str, str]]] = field(default_factory=dict)
     #: The simulated containers, by cluster, namespace and pod.

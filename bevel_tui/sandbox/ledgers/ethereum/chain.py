@@ -26,6 +26,7 @@ from bevel_tui.platforms.ethereum.patch_names import BALANCE_CHECK_VARIABLE, PEE
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, format_api_variables, read_apis
 from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes, SimulatedDatabase
+from bevel_tui.sandbox.ledgers.common.download_speed import DownloadSpeed
 from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, transactions
 from bevel_tui.sandbox.ledgers.ethereum.database_log import encode_besu_log, encode_geth_log
 from bevel_tui.sandbox.ledgers.ethereum.partner_chain import INITIAL_HEIGHT, VOLUME, PartnerChain, parse_joined
@@ -522,8 +523,16 @@ class Ledger:
         return self.partners.list_peers(node.key.public, node.genesis, node.static, height or INITIAL_HEIGHT)
 
     def count_missing_blocks(self, node: SimulatedNode) -> int:
-        """Return how many blocks the node still has to download from the partners."""
-        return self.partners.backlog if self.list_external_peers(node) else 0
+        """Return how many blocks the node still has to download, from the partners or at a limited speed."""
+        if self.list_external_peers(node):
+            return self.partners.backlog
+        speed = self.world.ledger(DownloadSpeed)
+        if speed.blocks_per_second is None:
+            return 0
+        blocks = self.update(node.genesis)
+        volume = self._identify_volume(node.chain, node)
+        _, number = blocks.copy(volume)
+        return number - speed.limit_height(volume, 0, number, self.world.clock.now())
 
     def _find_connections(self) -> _Connections:
         started_at = self.world.clock.now()

@@ -19,6 +19,7 @@ from bevel_tui.sandbox.ledgers.fabric import (
     ledger_pod,
     orderers,
     renewal,
+    slow_nodes,
     transaction,
     volumes,
 )
@@ -73,6 +74,11 @@ def with_startup_log(program: Program, logger: str, function: str, *messages: st
     return run
 
 
+async def _start_orderer(context: PodContext) -> None:
+    await orderers.start_orderer(context)
+    slow_nodes.start_rebuild(context)
+
+
 #: Simulated containers, keyed by the names used in the charts' pod tables.
 CONTAINERS = {
     "fabric-certs-cleanup": jobs.delete_named_objects,
@@ -84,7 +90,7 @@ CONTAINERS = {
     "fabric-certs": with_spec_check(ca.create_certificates),
     "fabric-genesis": with_spec_check(genesis.genesis),
     "fabric-orderer": with_startup_log(
-        orderers.start_orderer, "orderer.common.server", "Main", "Starting orderer:", "Beginning to serve requests"
+        _start_orderer, "orderer.common.server", "Main", "Starting orderer:", "Beginning to serve requests"
     ),
     "fabric-peer": with_startup_log(
         volumes.start_peer, "nodeCmd", "serve", "Starting peer:", "Deployed system chaincodes"
