@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.network.services import list_ledger_nodes, list_private_stores, list_services
 from bevel_tui.network.stop_rule import is_stoppable, list_paused_services
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.network import Network
@@ -18,6 +18,7 @@ from bevel_tui.records.text.enumerations import join_names
 
 #: number of nodes or services that a message lists by name
 _MAX_NAMES = 3
+_SINCE_BACKUP = "what was written since the last backup of its volumes"
 _ADVICE = "Fine for a trial. High availability needs at least three clusters."
 
 
@@ -78,7 +79,25 @@ def find_critical_clusters(network: Network) -> dict[str, list[Service]]:
         return {}
     services = [service for service in list_services(network) if service.kind != "access"]
     hosts = {node: [Host(node.cluster, "")] for node in list_ledger_nodes(network)}
-    return {loss.host.cluster: list(loss.services) for loss in list_fatal_losses(services, hosts)}
+    critical = {loss.host.cluster: list(loss.services) for loss in list_fatal_losses(services, hosts)}
+    for store in list_private_stores(network):
+        for loss in list_fatal_losses([store.writes], hosts) if store.writes else ():
+            # A collection that has no member left is not missed by any remaining client.
+            if loss.host.cluster != store.only_cluster:
+                critical.setdefault(loss.host.cluster, []).extend(loss.services)
+    return dict(sorted(critical.items()))
+
+
+def describe_data_losses(network: Network) -> Iterator[str]:
+    """Yield a sentence for each cluster that has the only copies of some private data."""
+    titles_by_cluster: dict[str, list[str]] = {}
+    for store in list_private_stores(network):
+        if store.only_cluster:
+            titles_by_cluster.setdefault(store.only_cluster, []).append(store.title)
+        elif store.is_divided:
+            yield f"Only the participants store {store.title}, so losing a cluster can cost {_SINCE_BACKUP}."
+    for cluster, titles in sorted(titles_by_cluster.items()):
+        yield f"Only cluster {cluster} stores {_abbreviate(titles, 'and')}, so losing it costs {_SINCE_BACKUP}."
 
 
 class ClusterLosses(NamedTuple):
@@ -96,11 +115,16 @@ def describe_cluster_losses(network: Network) -> ClusterLosses:
     if knows_voters and len(clusters) == 1:
         return ClusterLosses(remark=f"All nodes are in cluster {clusters.pop()}, so losing it stops the ledger.")
     warnings = tuple(_describe_critical_clusters(find_critical_clusters(network)))
+    data_losses = tuple(describe_data_losses(network))
     if warnings:
-        return ClusterLosses(warnings, _ADVICE if len(clusters) < 3 else "")
+        return ClusterLosses((*warnings, *data_losses), _ADVICE if len(clusters) < 3 else "")
+    if knows_voters and data_losses:
+        return ClusterLosses(data_losses, "The ledger keeps running without any one cluster.")
     if knows_voters:
         return ClusterLosses(remark="The ledger survives the loss of any one cluster.")
-    return ClusterLosses(remark="Whether the ledger survives losing a cluster depends on nodes outside this preset.")
+    return ClusterLosses(
+        data_losses, "Whether the ledger survives losing a cluster depends on nodes outside this preset."
+    )
 
 
 def _describe_critical_clusters(critical: Mapping[str, Sequence[Service]]) -> Iterator[str]:
@@ -132,6 +156,10 @@ def describe_weak_points(network: Network) -> Iterator[str]:
     services = list_services(network)
     yield from _describe_single_points(network, services)
     yield from _describe_colocated_voters(services)
+    for store in list_private_stores(network):
+        if store.only_cluster and not store.is_divided:
+            place = f"the volume of {store.holders[0]}" if len(store.holders) == 1 else f"cluster {store.only_cluster}"
+            yield f"losing {place} would lose the data in {store.title}"
 
 
 def _describe_single_points(network: Network, services: Sequence[Service]) -> Iterator[str]:

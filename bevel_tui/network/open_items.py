@@ -79,6 +79,9 @@ def _evaluate_cluster_loss(network: Network) -> OpenItem:
         summary = f"stops without {join_names(critical, 'or', most=3)}"
         action: OpenAction = "spread" if _can_spread_voters(network) else "back-up-volumes"
         return OpenItem(topic="cluster-loss", state="warning", text=text, summary=summary, action=action)
+    if losses.warnings:
+        summary = "private data needs volume backups"
+        return OpenItem(topic="cluster-loss", state="warning", text=text, summary=summary, action="back-up-volumes")
     has_voters = any(service.kind == "consensus" for service in list_services(network))
     is_known = has_voters and not network.platform.joins_chain
     return OpenItem(topic="cluster-loss", state="ok" if is_known else "unknown", text=text)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Literal, NamedTuple
 
-from bevel_tui.network.fatal_losses import find_critical_clusters
+from bevel_tui.network.fatal_losses import describe_data_losses, find_critical_clusters
 from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_services
@@ -54,6 +54,8 @@ def assess_network(network: Network) -> LossOutlook:
             states[name] = "ok"
         elif any(service.needs_partners or not service.partners for service in critical[name]):
             states[name] = "warning"
+    if not critical and any(describe_data_losses(network)):
+        return LossOutlook("ok", "The ledger keeps running without any one cluster, but may lose private data.", states)
     if not critical:
         return LossOutlook("ok", "The ledger keeps running without any one cluster.", states)
     needed = [name for name in names if states[name] == "warning"]

@@ -8,7 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +29,16 @@ class PrivateStore:
     #: the number of blocks after which the holders delete the data; 0 means never
     blocks_to_live: int = 0
     is_implicit: bool = False
+    #: whether each holder stores only the transactions in which it takes part
+    is_divided: bool = False
+    #: the nodes that a write needs
+    writes: Service | None = None
+
+    @property
+    def only_cluster(self) -> str:
+        """The cluster that has the only copies of data that the preset defines, or "" if there is none."""
+        clusters = {holder.cluster for holder in self.holders}
+        return clusters.pop() if len(clusters) == 1 and not (self.partners or self.is_implicit) else ""
 
 
 class PrivateWrite(NamedTuple):

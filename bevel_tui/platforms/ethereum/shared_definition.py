@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from functools import partial
 
 from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.private_stores import PrivateStore
 from bevel_tui.platforms.common.quorums import LedgerNode, Service, build_consensus, list_access_services
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -40,6 +41,14 @@ def _list_loss_notes(network: Network) -> Sequence[str]:
     return tuple(describe_cluster_loss(network))
 
 
+def _list_private_stores(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[PrivateStore]:
+    from bevel_tui.platforms.ethereum.names import read_settings
+
+    if read_settings(network).transaction_manager == "tessera":
+        members = tuple(node for node in nodes if node.role == "member")
+        yield PrivateStore("Tessera's private payloads", members, is_divided=True)
+
+
 def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Service]:
     """Yield the network's services, each with the nodes that it requires.
 
@@ -60,6 +69,7 @@ describe_platform = partial(
     tried_on="real nodes and gateways",
     list_loss_notes=_list_loss_notes,
     list_services=_list_services,
+    list_private_stores=_list_private_stores,
     steady_blocks=True,
     shell_question=("eth_blockNumber", "[]"),
     can_restrict_rpc=True,

@@ -6,7 +6,7 @@ module does no I/O.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.platforms.common.quorums import (
@@ -33,7 +33,7 @@ from bevel_tui.platforms.fabric.names import (
     list_partners,
     split_by_channel,
 )
-from bevel_tui.platforms.fabric.settings import Chaincode, Channel
+from bevel_tui.platforms.fabric.settings import Chaincode, Channel, Collection
 from bevel_tui.platforms.fabric.steps.release_builder import msp_id
 from bevel_tui.records.network import Network
 
@@ -46,9 +46,7 @@ def list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Ser
 
     A channel with no chaincodes in the preset may still have some, so it is evaluated with Fabric's default policy.
     """
-    by_organization: dict[str, list[LedgerNode]] = {organization.name: [] for organization in network.organizations}
-    for node in nodes:
-        by_organization.setdefault(node.organization, []).append(node)
+    by_organization = _group_nodes(network, nodes)
     definitions = [one for chaincode in chaincodes(network) for one in split_by_channel(network, chaincode)]
     for channel in channels(network):
         yield build_consensus(nodes, "orderer", count_majority, channel.name)
@@ -56,6 +54,35 @@ def list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Ser
         for definition in own_definitions or (None,):
             yield _build_endorsement(network, by_organization, channel, definition)
     yield from list_access_services(nodes, "peer")
+
+
+def _group_nodes(network: Network, nodes: Iterable[LedgerNode]) -> dict[str, list[LedgerNode]]:
+    by_organization: dict[str, list[LedgerNode]] = {organization.name: [] for organization in network.organizations}
+    for node in nodes:
+        by_organization.setdefault(node.organization, []).append(node)
+    return by_organization
+
+
+def build_collection_writes(
+    network: Network, nodes: Sequence[LedgerNode], channel: Channel, chaincode: Chaincode, collection: Collection
+) -> Service:
+    """Return the service that writes to a collection of a chaincode from `split_by_channel`.
+
+    A peer only forwards transient data to the collection's members, so other endorsers count only if the members are not
+    enough, in which case clients have to name them [fabric: internal/pkg/gateway/endorse.go]. An endorser also needs
+    `required_peers` other members [gossip/privdata/distributor.go].
+    """
+    definition = chaincode.model_copy(update={"endorsement": collection.endorsement or chaincode.endorsement})
+    members = [node for node in nodes if node.organization in collection.organizations]
+    service = _build_endorsement(network, _group_nodes(network, members), channel, definition)
+    if not service.quorum.is_met(members):
+        service = _build_endorsement(network, _group_nodes(network, nodes), channel, definition)
+    service = replace(service, name=f"writes to collection {collection.name} of {service.name}")
+    if not list_partners(network, channel.name).keys().isdisjoint(collection.organizations):
+        return service  # a partner may have any number of peers
+    peers = NodeQuorum(collection.required_peers + 1, tuple(node for node in members if node.role == "peer"))
+    with_partners = service.with_partners and NodeQuorum(2, (service.with_partners, peers))
+    return replace(service, quorum=NodeQuorum(2, (service.quorum, peers)), with_partners=with_partners)
 
 
 def _build_endorsement(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
+from bevel_tui.network.fatal_losses import describe_data_losses
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
@@ -36,7 +37,7 @@ def describe_pauses(network: Network, stopping: Collection[str]) -> list[str]:
 
 
 def describe_losses(network: Network) -> Iterator[str]:
-    """Yield a sentence if the loss of one cluster or node would set the ledger back to the last backup."""
+    """Yield a sentence if the loss of one cluster or node would set the ledger or its private data back to the last backup."""
     if network.platform.joins_chain:
         return
     nodes = list_ledger_nodes(network)
@@ -54,3 +55,5 @@ def describe_losses(network: Network) -> Iterator[str]:
         yield f"Losing cluster {join_names(clusters)} would cost {since}, unless a partner's node can supply the blocks."
     elif len(clusters) == 1:
         yield f"Losing cluster {join_names(clusters)} would cost {since}, because it has all nodes."
+    if len(clusters) > 1:
+        yield from describe_data_losses(network)

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import resolve_network
+from bevel_tui.network.services import list_private_stores
 from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.backup_source import read_saved_records
 from bevel_tui.plan.build import build
@@ -18,6 +19,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network_record import founding_name
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+from bevel_tui.records.text.enumerations import join_names
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,7 +122,21 @@ def describe_gaps(network: Network, backup: Backup) -> tuple[str, ...]:
         gaps.append(
             f"The backup of {backup.organization} does not contain the data that is stored only on these volumes: {parts}."
         )
-    return tuple(gaps)
+    return (*gaps, *_describe_unsaved_collections(network, backup))
+
+
+def _describe_unsaved_collections(network: Network, backup: Backup) -> Iterator[str]:
+    """Yield a warning for each collection that only this organization stores, if none of its holders was saved."""
+    saved = {volume.release for volume in backup.volumes}
+    for store in list_private_stores(network):
+        is_unsaved = all(
+            node.organization == backup.organization and node.release not in saved for node in store.holders
+        )
+        if is_unsaved and store.only_cluster and not store.is_divided:
+            yield (
+                f"The backup of {backup.organization} does not contain {store.title}, which no peer other than "
+                f"{join_names(store.holders)} stores."
+            )
 
 
 def describe_missing_objects(missing: tuple[ObjectRef, ...]) -> tuple[str, ...]:

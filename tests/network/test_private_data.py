@@ -1,0 +1,112 @@
+"""What the loss of a cluster or a backup means for private data, and what becomes of a peer's missing data."""
+
+from __future__ import annotations
+
+import pytest
+import yaml
+
+from bevel_tui.network import private_gaps
+from bevel_tui.network.fatal_losses import describe_cluster_losses, describe_weak_points, find_critical_clusters
+from bevel_tui.network.load import parse
+from bevel_tui.network.open_items import list_open_items
+from bevel_tui.network.services import list_private_stores
+from bevel_tui.operations.backup.decide.completeness import describe_gaps
+from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
+from tests.operations.backup.test_completeness import backup_of
+
+EITHER = "OR('makerMSP.peer','carrierMSP.peer')"
+CLUSTERS = {"maker": "east", "carrier": "west", "bank": "north"}
+TITLE = "collection prices of chaincode assets on channel orders"
+WRITE = PrivateWrite(20, 0, "assets", "prices")
+
+
+def make_network(members, *, maker_peers=1, **settings):
+    collection = {"name": "prices", "organizations": members, **settings}
+    chaincode = {"name": "assets", "external": {"image": "example.test/assets:1"}, "collections": [collection]}
+    organizations = []
+    for name, cluster in CLUSTERS.items():
+        roles = {"orderers": 1, "peers": maker_peers if name == "maker" else 1}
+        organizations.append({"name": name, "cluster": cluster, "fabric": roles})
+    document = {
+        "apiVersion": "bevel-tui/v1",
+        "kind": "Network",
+        "name": "trade",
+        "platform": {"type": "fabric", "channels": [{"name": "orders"}], "chaincodes": [chaincode]},
+        "gateway": {"type": "haproxy"},
+        "clusters": [{"name": name, "context": name, "domain": f"{name}.example.test"} for name in CLUSTERS.values()],
+        "organizations": organizations,
+    }
+    return parse(yaml.safe_dump(document))
+
+
+@pytest.mark.parametrize(
+    ("members", "settings", "critical"),
+    [
+        (["maker", "carrier"], {"endorsement": EITHER}, []),
+        (["maker", "carrier"], {}, ["east", "west"]),
+        (["maker", "carrier"], {"endorsement": EITHER, "required_peers": 1}, ["east", "west"]),
+        (["maker", "carrier"], {"endorsement": EITHER, "required_peers": 1, "maker_peers": 2}, ["east"]),
+        (["maker", "carrier"], {"endorsement": "OR('carrierMSP.peer')"}, ["west"]),
+        (["maker", "carrier", "bank"], {"required_peers": 1}, []),
+        (["maker"], {"endorsement": "OR('makerMSP.peer')"}, []),
+    ],
+)
+def test_a_cluster_is_critical_if_the_remaining_members_cannot_write(members, settings, critical):
+    assert list(find_critical_clusters(make_network(members, **settings))) == critical
+
+
+def test_two_peers_in_one_cluster_do_not_protect_a_collection():
+    network = make_network(["maker"], maker_peers=2, endorsement="OR('makerMSP.peer')")
+    assert describe_cluster_losses(network).warnings == (
+        f"Only cluster east stores {TITLE}, so losing it costs what was written since the last backup of its volumes.",
+    )
+    assert f"losing cluster east would lose the data in {TITLE}" in describe_weak_points(network)
+    item = list_open_items(network, ())[-1]
+    assert (item.state, item.action) == ("warning", "back-up-volumes")
+
+
+def test_a_shared_collection_survives():
+    losses = describe_cluster_losses(make_network(["maker", "carrier"], endorsement=EITHER))
+    assert losses == ((), "The ledger survives the loss of any one cluster.")
+
+
+@pytest.mark.parametrize(("saved", "is_named"), [((), True), (("orderer1",), True), (("peer1",), False)])
+def test_a_backup_names_a_collection_unless_it_has_one_of_its_holders(saved, is_named):
+    network = make_network(["maker"], maker_peers=2)
+    sentence = (
+        f"The backup of maker does not contain {TITLE}, which no peer other than maker/peer0 and maker/peer1 stores."
+    )
+    assert (sentence in describe_gaps(network, backup_of(network, "maker", volumes=saved))) == is_named
+
+
+@pytest.mark.parametrize(
+    ("carrier_block", "bank_block", "fate", "sources"),
+    [
+        (PrivateBlock(20, (WRITE,)), PrivateBlock(20, (WRITE,)), "lost", ()),
+        (PrivateBlock(20, (WRITE,)), None, "unconfirmed", ("bank/peer0",)),
+        (PrivateBlock(20), None, "pending", ("carrier/peer0",)),
+    ],
+)
+def test_data_is_lost_only_if_every_holder_has_responded_without_it(carrier_block, bank_block, fate, sources):
+    stores = list_private_stores(make_network(list(CLUSTERS)))
+    maker, carrier, bank = stores[0].holders
+    (gap,) = private_gaps.list_gaps(maker, stores, [PrivateBlock(20, (WRITE,))])
+    responses = {carrier: {20: carrier_block}, bank: {20: bank_block} if bank_block else {}}
+    assert private_gaps.classify_gap(gap, maker, responses) == private_gaps.GapVerdict(gap, fate, sources)
+
+
+def test_a_later_member_says_nothing_about_earlier_data():
+    stores = list_private_stores(make_network(["maker", "carrier"]))
+    maker, carrier = stores[0].holders
+    definition = PrivateBlock(5, members=((("assets", "prices"), frozenset({"maker"})),))
+    blocks = [PrivateBlock(20, (WRITE,)), definition]
+    assert private_gaps.list_gaps(carrier, stores, blocks) == []
+    (gap,) = private_gaps.list_gaps(maker, stores, blocks)
+    assert private_gaps.classify_gap(gap, maker, {carrier: {20: blocks[0]}}).fate == "unconfirmed"
+
+
+@pytest.mark.parametrize(("blocks_to_live", "has_expired"), [(0, False), (1000, False), (50, True)])
+def test_expired_data_is_no_loss(blocks_to_live, has_expired):
+    stores = list_private_stores(make_network(["maker"], blocks_to_live=blocks_to_live))
+    (gap,) = private_gaps.list_gaps(stores[0].holders[0], stores, [PrivateBlock(20, (WRITE,))])
+    assert gap.has_expired(100) == has_expired
