@@ -93,7 +93,7 @@ def count_blocking_blocks(verdicts: Sequence[GapVerdict]) -> int:
     return len({verdict.gap.write.block for verdict in verdicts if verdict.gap.write.block > newest})
 
 
-def describe_gaps(
+def describe_verdicts(
     node: LedgerNode, verdicts: Iterable[GapVerdict], ignored_contracts: Container[str]
 ) -> list[tuple[Fate, str]]:
     """Return a sentence for each collection and fate."""

@@ -110,6 +110,7 @@ async def _change_clusters(
             await mark_revocations_pending(run)
             await _apply_changes(run, ctx)
             if _has_succeeded(run, checks=False):
+                await _finish_catch_ups(run, ctx)
                 await _finish_revocations(run)
             is_complete = _is_complete(run)
             if is_complete:
@@ -134,6 +135,19 @@ def _is_complete(run: Run) -> bool:
 def _leaves_unfinished(proposal: Proposal) -> bool:
     """Return whether organizations that this run skips are still missing changes from an earlier run."""
     return bool(proposal.skipped) and proposal.former_state is not None and not proposal.former_state.is_complete
+
+
+async def _finish_catch_ups(run: Run, ctx: RunContext) -> None:
+    """Wait for the peers that started behind the others, and restore their settings. Raises BevelError."""
+    if not ctx.proposal.catch_ups or (run.control and run.control.rollback):
+        return
+    from bevel_tui.operations.deploy.install.finish_catch_up import finish_catch_ups
+
+    if not run.cancel.stopping.is_set():
+        await run.cancel.unless_stopped(finish_catch_ups(ctx))
+    if run.cancel.stopping.is_set() and not (run.control and run.control.rollback):
+        code = Code.TIMEOUT if run.cancel.expired else Code.INTERRUPTED
+        raise BevelError(code, "Stopped while peers were catching up.", remedy="Run the same command again.")
 
 
 async def _finish_revocations(run: Run) -> None:

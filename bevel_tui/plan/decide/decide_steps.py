@@ -10,6 +10,7 @@ from bevel_tui.plan.decide.effects.step_effects import add_step_effects
 from bevel_tui.plan.decide.node_ports import check_gateway_node_ports
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.admission import check_admission
+from bevel_tui.plan.decide.steps.catching_up_peers import list_catch_up_repairs, plan_catch_ups
 from bevel_tui.plan.decide.steps.external_dns_credentials import check_dns_credentials
 from bevel_tui.plan.decide.steps.foreign_releases import check_foreign_releases
 from bevel_tui.plan.decide.steps.lost_objects import list_repairs
@@ -43,7 +44,7 @@ def decide_steps(proposal: Proposal) -> Proposal:
     if not any(refusal.is_about_state for refusal in proposal.refusals):
         rules += [plan_returns, check_foreign_releases]
         if command.plan is None:  # a plan supplied by the caller has no recorded state to compare with
-            rules += [add_step_effects, check_storage_formats, plan_revocations]
+            rules += [add_step_effects, plan_catch_ups, check_storage_formats, plan_revocations]
     reviews: list[Rule] = [check_deploy_permissions, check_missing_addresses] if command.scope == "execution" else []
     reviews += [check_gateway_node_ports, check_dns_credentials, check_admission, _add_repairs]
     return _apply_rules(proposal, [*rules, *map(_skip_if_refused, reviews), _finish])
@@ -77,7 +78,7 @@ def _warn_about_skipped(proposal: Proposal) -> Proposal:
 
 
 def _add_repairs(proposal: Proposal) -> Proposal:
-    return replace(proposal, repairs=list_repairs(proposal))
+    return replace(proposal, repairs=list_catch_up_repairs(proposal) | list_repairs(proposal))
 
 
 def _finish(proposal: Proposal) -> Proposal:

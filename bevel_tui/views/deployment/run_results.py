@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from bevel_tui.network.private_gaps import CODES
 from bevel_tui.records.change_rows import RESTATED_EFFECTS
 from bevel_tui.records.events import LAST_COPY_DELETED, REMOVAL_LISTED, Notice
 from bevel_tui.views.state import RunView
@@ -12,6 +13,7 @@ from bevel_tui.views.state import RunView
 REPORT_NOT_SAVED = "report-not-saved"
 #: forecasts that the end of the run makes obsolete: what it will delete, and that its gateway may get no address
 _OBSOLETE = (REMOVAL_LISTED, "SVC-LBPEND")
+_LOSSES = ("nodes-remove", LAST_COPY_DELETED, CODES["lost"])
 
 
 @dataclass(slots=True)
@@ -45,7 +47,7 @@ def _is_lasting(view: RunView, notice: Notice) -> bool:
 
 def _choose_group(results: RunResults, notice: Notice) -> list[str]:
     is_warning = notice.level == "warning"
-    if notice.code in ("nodes-remove", LAST_COPY_DELETED) or (notice.code == "data-deleted" and is_warning):
+    if notice.code in _LOSSES or (notice.code == "data-deleted" and is_warning):
         return results.losses
     if notice.is_effect:
         return results.risks if is_warning else results.changes

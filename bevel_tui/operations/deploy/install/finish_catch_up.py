@@ -1,0 +1,236 @@
+"""Wait for the peers that started behind the others, report their missing private data, and restore their settings.
+
+A peer keeps its temporary settings for as long as it may need them. Its record then stays too, so the next deployment
+continues here.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
+from bevel_tui.clusters.nodes.node_control import restart_node
+from bevel_tui.clusters.nodes.node_stops import NodeStops
+from bevel_tui.clusters.nodes.private_blocks import read_private_blocks
+from bevel_tui.network import private_gaps
+from bevel_tui.network.private_gaps import GapVerdict, PrivateGap
+from bevel_tui.network.services import list_ledger_nodes, list_private_stores
+from bevel_tui.operations.connections import explain_api_errors
+from bevel_tui.operations.deploy.install.begin_catch_up import find_pods
+from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.wait_for_nodes import wait_until_caught_up
+from bevel_tui.plan.observed.catch_up_records import CatchUp, CatchUpRecord, build_patch
+from bevel_tui.plan.observed.questions import NewestBlocks
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.module_protocols import PrivateDataReader
+from bevel_tui.platforms.common.private_stores import PrivateBlock
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.events import Notice
+from bevel_tui.records.objects import KubeObject
+
+#: `Notice.code`: the peer has the private data of all blocks that it has downloaded
+COMPLETE = "private-data-complete"
+#: `Notice.code`: some of a peer's blocks were not checked for private data
+UNCHECKED = "private-data-unchecked"
+#: `Notice.code`: a peer keeps its temporary settings
+UNFINISHED = "catch-up-unfinished"
+_POLL_SECONDS = 5.0
+#: A peer that has fetched nothing for this long is stuck. It includes the time in which a restarted peer finds the others.
+_STALL_SECONDS = 60.0
+#: If no other node can be queried, a peer has caught up once it commits at most this many blocks between two polls.
+_LIVE_BLOCKS = 15
+#: Only this many of a channel's newest blocks are checked, because each has to be downloaded.
+_MAX_CHECKED_BLOCKS = 50_000
+#: how many blocks are checked between two reports of progress
+_BLOCKS_PER_REPORT = 2_000
+_BATCH_GROWTH = 10
+
+
+class _UnfinishedError(Exception):
+    """The peer may still need its temporary settings. The message is a sentence that says why."""
+
+
+async def finish_catch_ups(ctx: RunContext) -> None:
+    """Finish the proposal's catch-ups. Raises BevelError."""
+    reader = platform(ctx.network.platform.type).private_data_reader()
+    if reader is None:
+        return
+    # All peers catch up first, because one that is behind cannot say which private data it has.
+    await wait_until_caught_up(ctx, None, tuple(ctx.proposal.catch_ups))
+    stops = NodeStops(ctx.network, ctx.plan.steps, ctx.clusters)
+    for catch_up in ctx.proposal.catch_ups.values():
+        with explain_api_errors(ctx.access(catch_up.step).client):
+            await _CatchingUpPeer(ctx, reader, stops, catch_up).finish()
+
+
+@dataclass(slots=True)
+class _CatchingUpPeer:
+    """The last phases of one peer's catch-up."""
+
+    ctx: RunContext
+    reader: PrivateDataReader
+    stops: NodeStops
+    catch_up: CatchUp
+    #: the peer's newest block on each channel
+    heights: dict[str, int] = field(default_factory=dict)
+
+    @property
+    def node(self) -> LedgerNode:
+        return self.catch_up.node
+
+    async def finish(self) -> None:
+        try:
+            if self.catch_up.record.phase != "ending":
+                await self._read_final_heights()
+                await self._account_for_private_data()
+        except _UnfinishedError as reason:
+            self._warn(f"{reason} Deploy again to finish its catch-up and restore its settings.", UNFINISHED)
+            return
+        await self._restore_settings()
+
+    async def _read_final_heights(self) -> None:
+        """Read the heights of a peer that has caught up. Raises _UnfinishedError."""
+        network = self.ctx.network
+        channels = {store.channel for store in list_private_stores(network) if self.node in store.holders}
+        node_ids = tuple(node.id for node in list_ledger_nodes(network))
+        while True:
+            readings = dict(await read_newest_blocks(self.ctx.clusters, NewestBlocks(node_ids, network, self.ctx.plan)))
+            own = readings.pop(self.node.id, {})
+            if not channels <= own.keys():
+                raise _UnfinishedError(
+                    f"Cannot read the newest block of {self.node}. Check that it runs (bevel-tui status) and that you "
+                    "have permission for pods/portforward."
+                )
+            earlier = self.heights
+            self.heights = {channel: own[channel].height or 0 for channel in sorted(channels)}
+            is_advancing = False
+            for channel, height in self.heights.items():
+                others = [other[channel].height or 0 for other in readings.values() if channel in other]
+                if not others or height < max(others) - _LIVE_BLOCKS:
+                    is_advancing |= channel not in earlier or height > earlier[channel] + _LIVE_BLOCKS
+                    if others and not is_advancing:
+                        raise _UnfinishedError(f"{self.node} has block {height} of {max(others)} on channel {channel}.")
+            if not is_advancing:
+                return
+            self.ctx.work.report_progress()
+            await asyncio.sleep(_POLL_SECONDS)
+
+    async def _account_for_private_data(self) -> None:
+        """Wait for the data that the peer can fetch, and report the rest. Raises _UnfinishedError."""
+        verdicts: list[GapVerdict] = []
+        for channel in self.heights:
+            verdicts += await self._wait_for_fetches(channel, await self._find_gaps(channel))
+        reports = private_gaps.describe_verdicts(self.node, verdicts, self.reader.SYSTEM_CONTRACTS)
+        for fate, sentence in reports:
+            self._warn(sentence, private_gaps.CODES[fate])
+        if not reports:
+            text = f"{self.node} has the private data of all blocks that were checked."
+            self.ctx.emit(Notice(cluster=self.node.cluster, text=text, code=COMPLETE))
+        if any(fate == "pending" for fate, _ in reports):
+            raise _UnfinishedError(f"{self.node} keeps trying. Check that it can reach those peers (bevel-tui check).")
+
+    async def _find_gaps(self, channel: str) -> list[GapVerdict]:
+        """Ask the peer what it is missing, and the other holders whether they have it. Raises _UnfinishedError."""
+        height = self.heights[channel]
+        first = self.catch_up.record.first_blocks.get(channel, 0)
+        if height - first >= _MAX_CHECKED_BLOCKS:
+            first = height - _MAX_CHECKED_BLOCKS + 1
+            self._warn(f"The private data of {self.node} before block {first} of {channel} is not checked.", UNCHECKED)
+        blocks = await self._read_own_blocks(channel, range(first, height + 1))
+        stores = [store for store in list_private_stores(self.ctx.network) if store.channel == channel]
+        gaps = [
+            gap for gap in private_gaps.list_gaps(self.node, stores, blocks.values()) if not gap.has_expired(height)
+        ]
+        responses = {}
+        for holder in dict.fromkeys(holder for gap in gaps for holder in gap.store.holders if holder != self.node):
+            numbers = _list_blocks([gap for gap in gaps if holder in gap.store.holders])
+            responses[holder] = await self._read_blocks(holder, channel, numbers)
+        return [private_gaps.classify_gap(gap, self.node, responses) for gap in gaps]
+
+    async def _wait_for_fetches(self, channel: str, verdicts: list[GapVerdict]) -> list[GapVerdict]:
+        """Wait for as long as the peer fetches data, and return the gaps that remain. Raises _UnfinishedError."""
+        loop = asyncio.get_running_loop()
+        progressed_at = loop.time()
+        while awaited := [verdict.gap for verdict in verdicts if verdict.fate != "lost"]:
+            if loop.time() - progressed_at > _STALL_SECONDS:
+                if not await self._enlarge_batch(private_gaps.count_blocking_blocks(verdicts)):
+                    break
+                progressed_at = loop.time()
+            await asyncio.sleep(_POLL_SECONDS)
+            blocks = await self._read_own_blocks(channel, _list_blocks(awaited))
+            fetched = {gap.write for gap in awaited if gap.write not in blocks[gap.write.block].absent}
+            verdicts = [verdict for verdict in verdicts if verdict.gap.write not in fetched]
+            if fetched:
+                progressed_at = loop.time()
+                self._report_progress(f"{self.node} is fetching private data: {len(awaited) - len(fetched):,} left.")
+        return verdicts
+
+    async def _enlarge_batch(self, blocking_count: int) -> bool:
+        """Restart the peer with a batch that gets further past the lost data. Return False if that cannot help."""
+        name = self.reader.BATCH_VARIABLE
+        if name not in self.catch_up.variables:
+            return False
+        config_map = KubeObject(await self.ctx.access(self.catch_up.step).client.get(self.catch_up.config_map))
+        initial = self.catch_up.variables[name]
+        text = str(config_map.data.get(name, ""))
+        size = int(text if text.isdecimal() else initial)
+        if blocking_count < size:
+            return False
+        size = min(size * _BATCH_GROWTH, blocking_count + int(initial))
+        reason = f"so that it fetches private data for {size:,} blocks at a time"
+        await self._restart(reason, replace(self.catch_up.record, phase="running"), {name: str(size)})
+        return True
+
+    async def _restore_settings(self) -> None:
+        catch_up = self.catch_up
+        removed = dict.fromkeys(self.reader.CATCH_UP_VARIABLES)
+        if catch_up.variables:
+            await self._restart(
+                "to restore its wait for private data", replace(catch_up.record, phase="ending"), removed
+            )
+        await self.ctx.access(catch_up.step).client.patch(catch_up.config_map, build_patch(None, removed))
+
+    async def _restart(self, reason: str, record: CatchUpRecord, variables: Mapping[str, str | None]) -> None:
+        """Change the peer's settings and restart it, once the stop rule allows that. Raises BevelError or ApiError."""
+        async for report in self.stops.wait_for_turn(self.node):
+            if report.kind != "pauses":  # pauses were already announced as effects
+                self._report_progress(report.text)
+        self._report_progress(f"Restarting {self.node} {reason}.")
+        await self.ctx.access(self.catch_up.step).client.patch(self.catch_up.config_map, build_patch(record, variables))
+        await restart_node(find_pods(self.ctx, self.catch_up))
+        self.stops.record_node_return(self.node.id)
+
+    async def _read_own_blocks(self, channel: str, numbers: Sequence[int]) -> dict[int, PrivateBlock]:
+        blocks = await self._read_blocks(self.node, channel, numbers)
+        if len(blocks) < len(numbers):
+            raise _UnfinishedError(f"{self.node} did not say which private data it has on channel {channel}.")
+        return blocks
+
+    async def _read_blocks(self, node: LedgerNode, channel: str, numbers: Sequence[int]) -> dict[int, PrivateBlock]:
+        ctx = self.ctx
+        step = next(step for step in select_releases(ctx.plan.steps) if step.id == node.id)
+        blocks: dict[int, PrivateBlock] = {}
+        for start in range(0, len(numbers), _BLOCKS_PER_REPORT):
+            if start:
+                self._report_progress(f"Checking the private data of {node}: {start:,} of {len(numbers):,} blocks.")
+            part = numbers[start : start + _BLOCKS_PER_REPORT]
+            delivered = await read_private_blocks(ctx.network, ctx.clusters, node, step, channel, part)
+            if not delivered:
+                break
+            blocks |= delivered
+        return blocks
+
+    def _report_progress(self, text: str) -> None:
+        """Emit a notice that the summary leaves out, because it belongs to a step."""
+        self.ctx.work.report_progress()
+        self.ctx.notify(self.catch_up.step, text)
+
+    def _warn(self, text: str, code: str) -> None:
+        self.ctx.emit(Notice(level="warning", cluster=self.node.cluster, text=text, code=code))
+
+
+def _list_blocks(gaps: Sequence[PrivateGap]) -> list[int]:
+    return sorted({gap.write.block for gap in gaps})
