@@ -28,9 +28,9 @@ _NODE_BEHIND = (
     "A node that has just started catches up automatically."
 )
 _FORK = (
-    "Some validators continued without the others, and this node may have the only copy of its blocks. Back up its "
-    "volume before you restart or reconnect it (bevel-tui backup --volumes copy). If its blocks are the correct ones, stop "
-    "the other validators and restore their volumes. Otherwise, and only then, delete its chain data (not its keys)."
+    "This node may have the only copy of its blocks, so back up its volume before you restart or reconnect it (bevel-tui "
+    "backup --volumes copy). To find the first block that differs and the steps to repair the fork, run: bevel-tui "
+    "diagnose --preset FILE"
 )
 _MISSING_PEERS = (
     "Peers that have just started find each other within a minute. If the peer's log reports that a certificate "

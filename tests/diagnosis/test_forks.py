@@ -1,5 +1,6 @@
 """Orderers that are behind a peer, and nodes with different blocks, while no client writes."""
 
+import re
 from dataclasses import replace
 
 import pytest
@@ -7,6 +8,8 @@ import pytest
 from bevel_tui.clusters.nodes.block_hashes import list_shared_blocks
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.network.ledger_forks import find_divergences, list_next_queries
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.records.snapshot import LedgerMetrics
 from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, NOW, TWO, besu_pages, describe, each, read_line, take
@@ -56,6 +59,66 @@ def test_one_dissenting_orderer_is_a_fault_although_the_quorum_works():
     snapshot = change(snapshot, "maker/orderer3", hashes={8: "bb"})
     assert list_links(snapshot) == {"maker/orderer3": "fork"}
     assert read_line(snapshot)[:2] == ("failed", "yes")
+
+
+def find_fork(snapshot):
+    (root,) = (root for root in diagnose(snapshot).roots if root.code == "LEDGER-FORK")
+    return root
+
+
+@pytest.mark.parametrize(
+    ("earlier", "cause"),
+    [
+        ({7: "cc"}, "Channel allchannel has forked: block 8 is the first that differs between {} and {}."),
+        ({5: "cc"}, "Channel allchannel has forked at or before block 8, which differs between {} and {}."),
+        ({}, "Channel allchannel has forked at or before block 8, which differs between {} and {}."),
+    ],
+)
+def test_block_is_only_called_the_first_if_the_one_before_it_is_the_same(earlier, cause):
+    snapshot = change(take(describe(*TWO), HEALTHY), "", hashes={**earlier, 8: "aa"})
+    snapshot = change(snapshot, "maker/orderer3", hashes={**earlier, 8: "bb"})
+    assert find_fork(snapshot).cause == cause.format("maker/orderer1", "maker/orderer3")
+
+
+@pytest.mark.parametrize(
+    ("third", "stopped"),
+    [("aa", {"orderer1", "peer0"}), ("", set()), ("cc", set())],
+    ids=["majority", "third-orderer-is-silent", "three-branches"],
+)
+def test_nodes_are_only_named_for_deletion_if_most_orderers_are_known_to_agree(third, stopped):
+    snapshot = change(take(describe(*TWO), HEALTHY), "", hashes={8: "aa"})
+    snapshot = change(snapshot, ("maker/orderer1", "carrier/peer0"), hashes={8: "bb"})
+    remedy = find_fork(change(snapshot, "maker/orderer3", hashes={8: third})).remedy
+    assert set(re.findall(r"--release (\S+)", remedy)) == stopped
+    assert remedy.startswith("No branch is known to have a majority") == (not stopped)
+
+
+def search_fork(first, height, oldest=0):
+    """Query two nodes as the reader does. The peer has no blocks before `oldest`."""
+    orderer, peer = (LedgerNode("maker", "east", "net", role, role) for role in ("orderer", "peer"))
+    hashes = {orderer: {}, peer: {}}
+    queries = {orderer: {height}, peer: {height}}
+    rounds = []
+    while queries and queries not in rounds:
+        rounds.append(queries)
+        hashes[orderer] |= dict.fromkeys(queries[orderer], "aa")
+        hashes[peer] |= {number: "aa" if number < first else "bb" for number in queries[peer] if number >= oldest}
+        queries = list_next_queries(hashes)
+    (divergence,) = find_divergences(hashes)
+    return divergence.number, divergence.is_first, len(rounds)
+
+
+@pytest.mark.parametrize("height", [1, 2, 8, 9, 65, 1_000_000])
+def test_search_finds_the_first_block_of_a_fork_in_a_few_rounds(height):
+    for first in {*range(min(height, 70)), height // 3, height}:
+        number, is_first, rounds = search_fork(first, height)
+        assert (number, is_first) == (first, True)
+        assert rounds <= 8
+
+
+def test_fork_before_the_oldest_block_of_a_peer_is_an_upper_bound():
+    number, is_first, _ = search_fork(10, 1000, oldest=500)
+    assert number >= 500 and not is_first
 
 
 def test_members_on_the_old_branch_share_one_finding():

@@ -31,6 +31,7 @@ from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.questions import (
     BundleReports,
     ChainHeight,
+    ComparedBlocks,
     FormerCluster,
     ImportedBundles,
     NewestBlocks,
@@ -242,6 +243,8 @@ class _Answers(dict):
             return BundleReports(frozenset(), {})
         if isinstance(question, ChainHeight):
             return None if self.world.height is None else ChainHead(self.world.height)
+        if isinstance(question, ComparedBlocks):
+            return {}
         if isinstance(question, LedgerMembers):
             return self.world.ledger_lists or NoAnswer(Code.LEDGER_UNREACHABLE, "No node answers.")
         if isinstance(question, NewestBlocks):

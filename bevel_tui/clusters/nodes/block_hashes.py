@@ -1,12 +1,13 @@
 """Read the block hashes that show whether a ledger has forked, using port forwarding.
 
 A block's hash covers all earlier blocks, so two nodes agree if they have the same hash at the lower of their heights.
-Each node is therefore asked for one block per distinct height, which usually means a single block.
+Each node is therefore asked for one block per distinct height, which usually means a single block. If two
+nodes differ, they are asked for earlier blocks in a few more rounds, until the first block of the fork is known.
 """
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, replace
 from typing import NamedTuple
@@ -16,6 +17,7 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.forwarded_target import forward_target
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
+from bevel_tui.network.ledger_forks import ChannelHashes, list_next_queries
 from bevel_tui.platforms.common.module_protocols import HashReader
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
@@ -27,6 +29,8 @@ from bevel_tui.tasks import gather_all
 
 #: A node that fails in one of these ways is left out of the comparison.
 _FAILURES = (ApiError, ProbeError, OSError, KeyError, ValueError)
+#: a node, a channel and a block number
+_BlockQuery = tuple[LedgerNode, str, int]
 
 
 async def add_block_hashes(
@@ -52,10 +56,13 @@ async def add_block_hashes(
     querier = HashQuerier(shape.network, reader, clients)
     if shape.metrics is None:
         figures = list(filter(None, await gather_all(map(querier.read_height, states))))
-    hashed: dict[LedgerMetrics, LedgerMetrics] = {}
-    for own in await gather_all(querier.add_hashes(state, figures) for state in states):
-        hashed |= own
-    return tuple(hashed.get(one, one) for one in figures)
+    hashes = await querier.compare_blocks(states, figures)
+    nodes = {(state.node.organization, state.node.release): state.node for state in states}
+    hashed = []
+    for one in figures:
+        node = nodes.get((one.organization, one.node))
+        hashed.append(replace(one, hashes=hashes[one.channel][node]) if node else one)
+    return tuple(hashed)
 
 
 def list_shared_blocks(own: LedgerMetrics, figures: Sequence[LedgerMetrics], unconfirmed: int) -> list[int]:
@@ -63,6 +70,12 @@ def list_shared_blocks(own: LedgerMetrics, figures: Sequence[LedgerMetrics], unc
     others = (other for other in figures if other.channel == own.channel and other is not own)
     numbers = {min(own.height or 0, other.height or 0) - unconfirmed for other in others}
     return sorted(number for number in numbers if number > 0)
+
+
+def _list_narrowing_queries(hashes: Mapping[str, ChannelHashes]) -> Iterator[_BlockQuery]:
+    for channel, by_node in hashes.items():
+        for node, numbers in list_next_queries(by_node).items():
+            yield from ((node, channel, number) for number in numbers)
 
 
 class NodePod(NamedTuple):
@@ -90,17 +103,32 @@ class HashQuerier:
             return LedgerMetrics(state.cluster, node.organization, node.release, height, network=self.network.name)
         return None
 
-    async def add_hashes(
-        self, state: NodeState, figures: Sequence[LedgerMetrics]
-    ) -> dict[LedgerMetrics, LedgerMetrics]:
-        """Map each of a node's entries in `figures` to a copy with hashes."""
-        own = [one for one in figures if (one.organization, one.node) == (state.node.organization, state.node.release)]
+    async def compare_blocks(
+        self, states: Sequence[NodeState | NodePod], figures: Sequence[LedgerMetrics]
+    ) -> dict[str, dict[LedgerNode, dict[int, str]]]:
+        """Return the shortened hashes that show whether and where the nodes' channels fork. `figures` has the heights."""
         unconfirmed = self.reader.count_unconfirmed(self.network)
-        blocks = [(one.channel, number) for one in own for number in list_shared_blocks(one, figures, unconfirmed)]
-        by_channel: dict[str, dict[int, str]] = {}
-        for (channel, number), block_hash in (await self.read_hashes(state, blocks)).items():
-            by_channel.setdefault(channel, {})[number] = block_hash[:HASH_DIGITS]
-        return {one: replace(one, hashes=by_channel.get(one.channel, {})) for one in own}
+        by_name = {(state.node.organization, state.node.release): state for state in states}
+        hashes: dict[str, dict[LedgerNode, dict[int, str]]] = {}
+        queries: set[_BlockQuery] = set()
+        for one in figures:
+            state = by_name.get((one.organization, one.node))
+            if state is not None:
+                hashes.setdefault(one.channel, {})[state.node] = {}
+                queries |= {(state.node, one.channel, n) for n in list_shared_blocks(one, figures, unconfirmed)}
+
+        async def query_node(state: NodeState | NodePod) -> None:
+            blocks = sorted((channel, number) for node, channel, number in queries if node == state.node)
+            responses = await self.read_hashes(state, blocks)
+            for channel, number in responses.keys() & blocks:
+                hashes[channel][state.node][number] = responses[channel, number][:HASH_DIGITS]
+
+        sent: set[_BlockQuery] = set()
+        while queries:  # a query is never repeated, so a node that stops responding only leaves the result less exact
+            await gather_all(map(query_node, states))
+            sent |= queries
+            queries = set(_list_narrowing_queries(hashes)) - sent
+        return hashes
 
     async def read_hashes(
         self, state: NodeState | NodePod, blocks: Sequence[tuple[str, int]]

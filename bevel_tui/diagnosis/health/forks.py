@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from bevel_tui.diagnosis.health.model import VOTER_ROLES, BrokenLink, Health, join_node_names
+from bevel_tui.diagnosis.health.model import BrokenLink, Health, join_node_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.network.ledger_forks import Divergence, find_divergences
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.records.text.enumerations import join_names
@@ -30,40 +31,39 @@ def _merge_links(links: Sequence[BrokenLink]) -> BrokenLink:
     return BrokenLink(first.link, first.state, reason, channels, error=first.error)
 
 
+def list_divergences(
+    snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]
+) -> dict[str, list[Divergence]]:
+    """Return the nodes that have left the voters' branch, for each channel that has forked."""
+    hashes = _collect_hashes(snapshot, network, states)
+    by_channel = {channel: find_divergences(hashes[channel]) for channel in sorted(hashes)}
+    return {channel: divergences for channel, divergences in by_channel.items() if divergences}
+
+
 def _find_forks(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
-    holders: dict[tuple[str, int], dict[str, list[NodeState]]] = {}
+    by_node = {state.node: state for state in states}
+    for channel, hashes in sorted(_collect_hashes(snapshot, network, states).items()):
+        for divergence in find_divergences(hashes):
+            node = divergence.node
+            number = divergence.number
+            others = join_node_names([by_node[other] for other in divergence.others])
+            usual_hash = hashes[divergence.others[0]][number]
+            error = f"block {number} is {hashes[node][number]} on {node}, but {usual_hash} on {others}"
+            yield BrokenLink("fork", by_node[node], divergence.describe(channel), (channel,), error=error)
+
+
+def _collect_hashes(
+    snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]
+) -> dict[str, dict[LedgerNode, Mapping[int, str]]]:
+    hashes: dict[str, dict[LedgerNode, Mapping[int, str]]] = {}
     for state in states:
-        for block, block_hash in _collect_hashes(snapshot, network, state).items():
-            holders.setdefault(block, {}).setdefault(block_hash, []).append(state)
-    forked: set[tuple[str, LedgerNode]] = set()
-    for (channel, number), by_hash in sorted(holders.items()):
-        # Few nodes have the highest blocks, so those that differ earlier must not become the reference there.
-        remaining = {key: [one for one in group if (channel, one.node) not in forked] for key, group in by_hash.items()}
-        for link in _compare_holders(channel, number, remaining):
-            forked.add((channel, link.state.node))
-            yield link
-
-
-def _collect_hashes(snapshot: Snapshot, network: NetworkFacts, state: NodeState) -> dict[tuple[str, int], str]:
-    readings = list(state.figures)
-    if not readings and state.pod:  # nodes without metrics have no `figures`
-        place = (network.name, state.node.organization, state.node.release)
-        readings = [one for one in snapshot.ledgers if (one.network, one.organization, one.node) == place]
-    return {(one.channel, number): text for one in readings for number, text in one.hashes.items() if text}
-
-
-def _compare_holders(channel: str, number: int, by_hash: Mapping[str, Sequence[NodeState]]) -> Iterator[BrokenLink]:
-    def rank(block_hash: str) -> tuple[int, int]:
-        return sum(state.node.role in VOTER_ROLES for state in by_hash[block_hash]), len(by_hash[block_hash])
-
-    reference, *others = sorted(by_hash, key=rank, reverse=True)
-    ledger = f"channel {channel}" if channel else "the chain"
-    for block_hash in others:
-        for state in by_hash[block_hash]:
-            witness = min(by_hash[reference], key=lambda one: one.node.role not in VOTER_ROLES)
-            reason = f"{ledger} has forked: block {number} differs between {witness.node} and {state.node}"
-            error = f"block {number} is {block_hash} on {state.node}, but {reference} on {join_node_names(by_hash[reference])}"
-            yield BrokenLink("fork", state, reason, (channel,), error=error)
+        readings = list(state.figures)
+        if not readings and state.pod:  # nodes without metrics have no `figures`
+            place = (network.name, state.node.organization, state.node.release)
+            readings = [one for one in snapshot.ledgers if (one.network, one.organization, one.node) == place]
+        for reading in readings:
+            hashes.setdefault(reading.channel, {})[state.node] = reading.hashes
+    return hashes
 
 
 def _find_nodes_ahead(health: Health) -> Iterator[BrokenLink]:

@@ -14,6 +14,7 @@ from operator import itemgetter
 from typing import Literal
 
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.network import ledger_forks
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.reachability.trace.elimination import ConnectionFault
@@ -37,7 +38,7 @@ Link = HopKind | Literal[
 ]  # fmt: skip
 #: links that, when broken, keep a running node from counting towards a service's quorum
 DISABLING = frozenset[Link]({"certificate", "chaincode", "channel", "vote", "peers", "ahead", "fork"})
-VOTER_ROLES = frozenset({"validator", "orderer"})
+VOTER_ROLES = ledger_forks.VOTER_ROLES
 #: describes a node that responds on a forwarded port but not through its gateway
 UNREACHED_POD = "is responding, but its gateway cannot connect to it"
 #: minimum number of transactions behind a nonce gap that is worth a note; a few always arrive out of order

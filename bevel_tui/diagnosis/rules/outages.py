@@ -25,6 +25,8 @@ from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_pro
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.diagnosis.rules.fork_repair import advise_on_fork
+from bevel_tui.diagnosis.rules.private_data_wait import find_private_data_wait
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import Clue, Facts, FindingDraft
@@ -74,11 +76,6 @@ _STOP_ORDERERS = (
     "If you have newer orderer volumes, restore those. Otherwise, list the transactions that only the peers have, save "
     "the peers' volumes, and restore copies that are no newer than the orderers'. See docs/reference/recovery.md."
 )
-_SAVE_BRANCHES = (
-    "Stop all clients and the nodes that produce blocks. Either branch may have the only copy of confirmed transactions, "
-    "so back up all volumes (bevel-tui backup --volumes copy). Then choose a branch, and restore the nodes on the other "
-    "one from copies made before the fork. See docs/reference/recovery.md."
-)
 #: for each kind of broken link: the finding code, the remedy and the bevel-tui subcommand to suggest
 _LINK_REMEDIES = {
     "requests": ("LEDGER-REQUESTS", "Read the node's log for the error. To send a test transaction, run:", "check --transaction"),
@@ -87,7 +84,7 @@ _LINK_REMEDIES = {
     "certificate": ("TLS-SERVED", _RESTORE_CERTIFICATE, "certificates"),
     "vote": ("LEDGER-VOTE", f"{_RESTORE_KEY} To see what a deployment would change, run:", "plan --diff"),
     "ahead": ("LEDGER-AHEAD", _STOP_ORDERERS, ""),
-    "fork": ("LEDGER-FORK", _SAVE_BRANCHES, ""),
+    "fork": ("LEDGER-FORK", "", ""),
     "blocks": ("LEDGER-BEHIND", f"Check whether the pod can connect to the nodes that produce blocks. {_SUGGEST_CHECK}", "check"),
     "download": ("LEDGER-BEHIND", "Wait for the node to catch up. If its block height does not increase, read its log.", ""),
 }  # fmt: skip
@@ -167,7 +164,7 @@ def _report_at(
     code: str,
     name: str,
     clause: str,
-    remedy: str,
+    remedy: str | Remedy,
     command: ShellCommand | None,
     evidence: Iterable[str],
 ) -> FindingDraft:
@@ -245,7 +242,10 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     state = broken.state
     code, remedy, subcommand = _LINK_REMEDIES[broken.link]
     clause = broken.reason if code in {"LEDGER-REQUESTS", "LEDGER-AHEAD", "LEDGER-FORK"} else f"Node {broken.reason}"
-    if broken.fault:
+    wait = find_private_data_wait(health, state, _list_logged_problems(snapshot, state))
+    if wait and broken.link in {"blocks", "requests"}:
+        clause, remedy, subcommand = wait.clause, wait.remedy, ""
+    elif broken.fault:
         remedy = advise_on_relay(broken.fault)
         subcommand = "check"
     elif broken.is_refusal or broken.step in {"ordering", "commit"}:
@@ -270,7 +270,8 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
         remedy = f"{find_remedy(error)} {remedy}".lstrip()
     command = bevel_tui_command(network.name, subcommand) if subcommand else None
     evidence = [broken.error, *_list_node_evidence([state] if code == "LEDGER-REQUESTS" else [state, *others])]
-    finding = _report_at(state, code, state.node.release, clause, remedy, command, evidence)
+    advice = advise_on_fork(snapshot, network, health) if broken.link == "fork" else remedy
+    finding = _report_at(state, code, state.node.release, clause, advice, command, evidence)
     finding = finding.add(Clue(quotation=error))
     if broken.link == "blocks" and state.node.organization in health.blocked:
         return replace(finding, severity="error")

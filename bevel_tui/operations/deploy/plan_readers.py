@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Mapping
 from functools import partial
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_each
@@ -12,12 +13,14 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers, list_namespace_questions, read_answers, start_observation
 from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.clusters.search_sites import list_site_readers
+from bevel_tui.network.ledger_forks import ChannelHashes
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
 from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, OneObject
 from bevel_tui.plan.observed.questions import (
     ChainHeight,
+    ComparedBlocks,
     FormerCluster,
     HasDnsRecords,
     NewestBlocks,
@@ -49,6 +52,11 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
 
         return await read_newest_blocks(clusters, question)
 
+    async def compare_blocks(question: ComparedBlocks) -> Mapping[str, ChannelHashes]:
+        from bevel_tui.clusters.nodes.compared_blocks import read_compared_blocks  # only needed for a new node
+
+        return await read_compared_blocks(clusters, question)
+
     async def read_height(question: ChainHeight) -> ChainHead | None:
         return await read_chain_height(question.network, question.steps, clusters)
 
@@ -64,6 +72,7 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
         **list_site_readers(options.kubeconfig),
         LedgerMembers: partial(backends.members, clusters),
         NewestBlocks: read_blocks,
+        ComparedBlocks: compare_blocks,
         ChainHeight: read_height,
         HasDnsRecords: read_dns,
         UnpackedRecord: unpack_record,

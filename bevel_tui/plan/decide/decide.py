@@ -24,6 +24,7 @@ from bevel_tui.plan.decide import (
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.dropped_nodes import warn_about_dropped_nodes
 from bevel_tui.plan.decide.final_plan import plan_command
+from bevel_tui.plan.decide.forked_ledger import list_additions_to_forks
 from bevel_tui.plan.decide.gateway_startup import correct_stuck_gateways
 from bevel_tui.plan.decide.joined_validators import list_replaced_validators
 from bevel_tui.plan.decide.listener_names import name_listeners
@@ -139,6 +140,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
         *removals.list_for_deployment(proposal, present),
         *remaining_organizations.list_partial_changes(proposal, present),
         *list_forgotten_nodes(proposal),
+        *list_additions_to_forks(proposal),
     ]
     proposal = _apply_loss_gate(proposal, effects)
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)

@@ -6,8 +6,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
+from bevel_tui.network.ledger_forks import ChannelHashes
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import ObservedState, Question
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics
@@ -66,6 +68,15 @@ class NewestBlocks(Question[NodeReadings]):
     plan: Plan = field(compare=False, repr=False)
     #: the (channel, number) of blocks whose full hashes this operator's voters also report
     hashed: tuple[tuple[str, int], ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class ComparedBlocks(Question[Mapping[str, ChannelHashes]]):
+    """Query for the hashes that show whether and where this operator's running `nodes` have forked, by channel."""
+
+    nodes: tuple[LedgerNode, ...]
+    network: Network = field(compare=False, repr=False)
+    plan: Plan = field(compare=False, repr=False)
 
 
 @dataclass(frozen=True, slots=True)

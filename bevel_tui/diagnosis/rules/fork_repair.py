@@ -1,0 +1,110 @@
+"""Advise on how to repair a forked ledger.
+
+If most voters are on one branch, only that branch can grow, and the other nodes can download it. They need no backup
+for that, but their own volumes have the only copy of their branch, so those are saved first. Otherwise, the choice of a
+branch is a business decision, which is left to the user.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from bevel_tui.diagnosis.finding import find_access
+from bevel_tui.diagnosis.health.forks import list_divergences
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.object_fields import list_claim_names
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
+from bevel_tui.network.ledger_forks import Divergence
+from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
+from bevel_tui.records.remedy import Remedy
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.text.shell import quoted
+
+_NO_MAJORITY = (
+    "No branch is known to have a majority of the nodes that produce blocks, so you have to choose the one to keep. Stop "
+    "all clients and back up all volumes (bevel-tui backup --volumes copy), because each branch may have the only copy of "
+    "confirmed transactions. Then scale the nodes on the other branches to 0, delete their claims, and deploy. See "
+    "docs/reference/forks.md."
+)
+
+
+def advise_on_fork(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Remedy:
+    """Return the steps that bring the nodes on the minority's branches back, or say that there is no majority."""
+    by_channel = list_divergences(snapshot, network, health.nodes)
+    minority = {divergence.node for divergences in by_channel.values() for divergence in divergences}
+    if not all(_has_majority(network, health, *item, minority) for item in by_channel.items()):
+        return Remedy(_NO_MAJORITY)
+    states = [state for state in health.nodes if state.node in minority]
+    remedy = Remedy(
+        f"Most of the nodes that produce blocks agree, so keep their branch, and let {_join_nodes(states)} download it. "
+        "Transactions that are only on the other branch must be sent again."
+    )
+    if any(state.node.role == "peer" for state in states):
+        remedy += " A peer also loses the private data that no other peer has, except for the copy that you save."
+    elif _has_private_state(network):
+        remedy += " A node also loses its private state, except for the copy that you save."
+    if any(_is_longer(health, channel, minority) for channel in by_channel):
+        remedy += " The other branch has more blocks, so check whether it is the one that you need."
+    down = [state for state in health.nodes if state.state == "down" and state.node not in minority]
+    if down:
+        remedy += f" Run `bevel-tui diagnose` again afterwards, because {_join_nodes(down)} could not be compared."
+    return remedy + _list_steps(snapshot, network, states)
+
+
+def _has_majority(
+    network: NetworkFacts, health: Health, channel: str, divergences: Sequence[Divergence], minority: set[LedgerNode]
+) -> bool:
+    """Return whether most of a channel's voters are known to be on one branch, and keep their volumes in the repair."""
+    shape = read_shape(network.document)
+    services = [one for one in (shape.services if shape else ()) if (one.kind, one.channel) == ("consensus", channel)]
+    voters = {node for service in services for node in service.quorum.list_nodes()}
+    reported = health.channels[channel].count_voters()[1] if channel in health.channels else 0
+    agreeing = voters.intersection(*(divergence.others for divergence in divergences)) - minority
+    return len(agreeing) >= count_majority(max(len(voters), reported))
+
+
+def _has_private_state(network: NetworkFacts) -> bool:
+    shape = read_shape(network.document)
+    return shape is not None and getattr(shape.network.platform, "transaction_manager", "none") != "none"
+
+
+def _is_longer(health: Health, channel: str, minority: set[LedgerNode]) -> bool:
+    heights = {True: 0, False: 0}
+    for state in health.nodes:
+        figures = state.find_figures(channel)
+        if figures is not None:
+            heights[state.node in minority] = max(heights[state.node in minority], figures.height or 0)
+    return heights[True] > heights[False]
+
+
+def _list_steps(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> Remedy:
+    """Return the commands in two groups, so that pasting the first one deletes nothing if a backup fails."""
+    stops: list[ShellCommand] = []
+    backups = []
+    deletions = []
+    for state in states:
+        access = find_access(snapshot, state.cluster, None)
+        cluster = snapshot.cluster(state.cluster)
+        node = state.node
+        sets = [key.rpartition("/")[2] for key in state.workloads]
+        pods = list_node_pods(cluster, state) if cluster else []
+        claims = [name for pod in pods for name in list_claim_names(pod)]
+        stops.append(kubectl(node.namespace, f"scale statefulset {' '.join(sets)} --replicas=0").bind(access))
+        selection = f"--context {quoted(access.context)} --as {node.organization} --release {node.release}"
+        selection += f" --kubeconfig {quoted(access.kubeconfig)}" if access.kubeconfig else ""
+        backup = f"backup {selection} --volumes copy --folder saved --to PUBLIC-KEY"
+        backups.append(bevel_tui_command(network.name, backup))
+        deletions.append(kubectl(node.namespace, f"delete pvc {' '.join(claims)}").bind(access))
+    remedy = Remedy("\nStop the nodes and save their volumes (see docs/reference/forks.md):")
+    for command in (*stops, *backups):
+        remedy = remedy + "\n  " + command
+    remedy += "\nOnly when you have verified the copies, delete the claims and deploy:"
+    for command in (*deletions, bevel_tui_command(network.name)):
+        remedy = remedy + "\n  " + command
+    return remedy
+
+
+def _join_nodes(states: Sequence[NodeState]) -> str:
+    return join_names([str(state.node) for state in states])

@@ -1,0 +1,92 @@
+"""Find the forks in the block hashes that nodes have reported. The diagnosis and the deployment's rules share this.
+
+A block's hash covers all earlier blocks. Two nodes that differ at a block therefore differ at all later ones, and the
+fork begins after the last block on which they agree. A node that reports no hash is on no branch.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from itertools import combinations
+
+from bevel_tui.platforms.common.quorums import LedgerNode
+
+#: node -> block number -> hash, for one channel
+ChannelHashes = Mapping[LedgerNode, Mapping[int, str]]
+VOTER_ROLES = frozenset({"validator", "orderer"})
+#: how many blocks to query at once when searching for a fork's first block
+_BLOCKS_PER_ROUND = 7
+
+
+@dataclass(frozen=True, slots=True)
+class Divergence:
+    """A node whose block `number` differs from that of the `others`, which are on the branch with the most voters."""
+
+    node: LedgerNode
+    #: voters come first
+    others: tuple[LedgerNode, ...]
+    number: int
+    #: whether the block before `number` is known to be the same. Otherwise, `number` is only an upper bound
+    is_first: bool
+
+    def describe(self, channel: str) -> str:
+        """Return a clause that says where a channel has forked. Use "" for a ledger without channels."""
+        ledger = f"channel {channel}" if channel else "the chain"
+        nodes = f"{self.others[0]} and {self.node}"
+        if self.is_first:
+            return f"{ledger} has forked: block {self.number} is the first that differs between {nodes}"
+        return f"{ledger} has forked at or before block {self.number}, which differs between {nodes}"
+
+
+def find_divergences(hashes: ChannelHashes) -> list[Divergence]:
+    """Return the nodes that are not on the branch with the most voters, those that leave it earliest first."""
+    divergences = []
+    # Few nodes have the highest blocks, so those that differ earlier must not become the reference there.
+    remaining = dict(hashes)
+    for number in sorted({number for own in hashes.values() for number in own}):
+        branches = _group_by_hash(remaining, number)
+        for node in (node for branch in branches[1:] for node in branch):
+            is_first = any(_find_last_common(hashes[node], hashes[other]) == number - 1 for other in branches[0])
+            divergences.append(Divergence(node, tuple(branches[0]), number, is_first))
+            del remaining[node]
+    return divergences
+
+
+def _group_by_hash(hashes: ChannelHashes, number: int) -> list[list[LedgerNode]]:
+    """Group the nodes that have the same block. The group with the most voters, or else nodes, comes first."""
+    groups: dict[str, list[LedgerNode]] = {}
+    for node in sorted(hashes, key=lambda node: node.role not in VOTER_ROLES):
+        if hashes[node].get(number):
+            groups.setdefault(hashes[node][number], []).append(node)
+
+    def rank(group: list[LedgerNode]) -> tuple[int, int]:
+        return sum(node.role in VOTER_ROLES for node in group), len(group)
+
+    return sorted(groups.values(), key=rank, reverse=True)
+
+
+def list_next_queries(hashes: ChannelHashes) -> dict[LedgerNode, set[int]]:
+    """Return the blocks whose hashes would narrow down where the forks begin. The result is empty without a fork."""
+    queries: dict[LedgerNode, set[int]] = {}
+    for pair in combinations(hashes, 2):
+        one, other = (hashes[node] for node in pair)
+        differing = [number for number, is_same in _compare(one, other) if not is_same]
+        if not differing:
+            continue
+        candidates = range(_find_last_common(one, other) + 1, min(differing))
+        step = len(candidates) // (_BLOCKS_PER_ROUND + 1) + 1
+        for node in pair:
+            queries.setdefault(node, set()).update(candidates[step - 1 :: step])
+    return {node: numbers for node, numbers in queries.items() if numbers}
+
+
+def _find_last_common(one: Mapping[int, str], other: Mapping[int, str]) -> int:
+    """Return the highest block that is known to be the same on two nodes, or -1."""
+    return max((number for number, is_same in _compare(one, other) if is_same), default=-1)
+
+
+def _compare(one: Mapping[int, str], other: Mapping[int, str]) -> Iterator[tuple[int, bool]]:
+    for number, own_hash in one.items():
+        if own_hash and other.get(number):
+            yield number, own_hash == other[number]

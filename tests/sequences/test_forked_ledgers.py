@@ -1,0 +1,118 @@
+"""A deployment adds no node to a forked ledger, and the repair that `diagnose` prints works when it is pasted."""
+
+import copy
+import json
+import re
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.clusters.nodes import compared_blocks
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
+from tests.sequences.backup_stories import play, succeed
+from tests.sequences.operator import PRESET
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
+
+
+async def find_fork(operator):
+    result = await operator.run(f"bevel-tui diagnose {PRESET} -o json")
+    findings = json.loads(result.output[result.output.index("{") : result.output.rindex("}") + 1])["findings"]
+    (fork,) = (finding for finding in findings if finding["code"] == "LEDGER-FORK")
+    return fork
+
+
+async def refuse_addition(operator, platform, role):
+    """Try to give beta one more node, and return the preset that has it."""
+    former = operator.preset
+    grown = copy.deepcopy(former)
+    grown["organizations"][1][platform][role] += 1
+    operator.write_preset(grown, "beta gets one more node")
+    workloads = [one["metadata"]["name"] for one in operator.objects("east", "StatefulSet")]
+    refused = await operator.deploy()
+    assert refused.code == 2, refused.output
+    assert "The ledger has forked, so a node that downloads it could follow the wrong branch." in refused.output
+    assert [one["metadata"]["name"] for one in operator.objects("east", "StatefulSet")] == workloads
+    operator.write_preset(former, "the addition is undone")
+    return grown
+
+
+async def follow(operator, remedy):
+    for line in remedy.splitlines():
+        if line.startswith("  "):
+            command = line.strip().replace("PUBLIC-KEY", operator.public_key)
+            await succeed(operator.run(f"{command} --yes" if command.startswith("bevel-tui") else command))
+    await succeed(operator.run(f"bevel-tui status {PRESET}"))
+
+
+def branch_off(world, node, first, last):
+    """Give a Fabric node other blocks from block `first` on, which end at block `last`."""
+    copies = world.ledger(Ledgers).disks[node.site.name, node.volume].copies
+    own = copies["goods"]
+    false_blocks = [replace(block, data=bytes(32)) for block in own.blocks[first - 1 : last]]
+    copies["goods"] = replace(own, blocks=(*own.blocks[: first - 1], *false_blocks))
+
+
+async def repair_forked_orderer(operator):
+    document = copy.deepcopy(operator.preset)
+    document["organizations"][0]["fabric"] = {"orderers": 3, "peers": 1}
+    document["organizations"][1]["fabric"] = {"orderers": 0, "peers": 1}
+    operator.write_preset(document, "three orderers")
+    await succeed(operator.deploy())
+    write_blocks(operator.world, 30)
+    branch_off(operator.world, find_nodes(operator.world, "orderernode")[0], first=7, last=16)
+    healthy_peer, false_peer = find_nodes(operator.world, "peernode")
+    branch_off(operator.world, false_peer, first=7, last=None)
+
+    fork = await find_fork(operator)
+    assert fork["cause"].startswith("Channel goods has forked: block 7 is the first that differs between")
+    assert re.findall(r"--as (\S+) --release (\S+)", fork["remedy"]) == [("alpha", "orderer1"), ("beta", "peer0")]
+    await refuse_addition(operator, "fabric", "peers")
+    with pytest.MonkeyPatch.context() as monkeypatch:  # an unchanged preset must not compare any blocks
+        monkeypatch.delattr(compared_blocks, "read_compared_blocks")
+        await succeed(operator.run(f"bevel-tui plan --diff {PRESET}"))
+
+    await scale(operator.world, [healthy_peer], 0)
+    delete_claim = "kubectl --context east -n alpha-net delete pvc {}-fabric-peernode-peer0-0".format
+    await succeed(operator.run(delete_claim("datadir")))
+    refused = await operator.deploy()
+    assert refused.code == 2 and "alpha/peer0 would download the ledger" in refused.output, refused.output
+    await succeed(operator.run(delete_claim("datadir-couchdb")))
+
+    await follow(operator, fork["remedy"])
+
+    disks = operator.world.ledger(Ledgers).disks
+    nodes = [*find_nodes(operator.world, "orderernode"), *find_nodes(operator.world, "peernode")]
+    assert len(nodes) == 5
+    assert len({disks[node.site.name, node.volume].copies["goods"].hash_block(30) for node in nodes}) == 1
+
+
+def test_orderer_on_a_minority_branch_rejoins_the_majority():
+    play("fabric", 1, repair_forked_orderer)
+
+
+async def repair_forked_member(operator):
+    await succeed(operator.deploy())
+    world = operator.world
+    validators = find_nodes(world, "validator")
+    members = find_nodes(world, "member")
+    archives = [node.save() for node in validators]
+    await operator.wait(3000)
+    await scale(world, members, 0)
+    await restart_from(world, validators, archives)
+    await scale(world, members, 1)
+    await operator.wait(120)
+
+    fork = await find_fork(operator)
+    assert "is the first that differs" in fork["cause"]
+    grown = await refuse_addition(operator, operator.platform, "members")
+    await follow(operator, fork["remedy"])
+    operator.write_preset(grown, "the fork is repaired")
+    await succeed(operator.deploy())
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("platform", ["besu", "quorum"])
+def test_member_on_another_branch_downloads_the_chain_of_the_validators(platform):
+    play(platform, 1, repair_forked_member)
