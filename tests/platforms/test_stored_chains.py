@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 
+from bevel_tui.operations.volumes.read_positions import read_chains
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.platforms.ethereum import stored_chains
@@ -119,6 +120,24 @@ def test_peer_without_blocks_ends_at_the_snapshot_that_it_joined_from():
     assert chain.block_files == tuple(paths)
     assert chain.read_last_block(paths[1], encode((1, 70), (2, NEW), (3, OLD))) == (71, NEW.hex())
     assert chain.read_configuration is None
+
+
+async def test_damage_in_one_channel_leaves_the_others_known():
+    log = encode_log(make_entry(2, 8), make_entry(2, 9))
+    files = {
+        "chains/audit/blockfile_000000": prefix_length(b"not a block"),
+        "chains/main/blockfile_000000": encode_block(0, 0, encode_config_envelope("one")) + encode_block(1),
+        f"etcdraft/wal/main/{SEGMENT}.wal": log[:-600] + bytes(2000),
+    }
+
+    async def read(path):
+        return files[path]
+
+    positions = await read_chains(find_chains(files), read, lambda text: None)
+    tear = (f"etcdraft/wal/main/{SEGMENT}.wal", len(encode_log(make_entry(2, 8))))
+    main = ChainPosition(2, hash_header(1, OLD, NEW), 2, 8, tear)
+    assert positions == {"audit": ChainPosition(is_unreadable=True), "main": main}
+    assert positions["main"].consenters == (("one", "one"),)
 
 
 def read_annotation(text):

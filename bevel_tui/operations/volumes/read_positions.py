@@ -38,23 +38,32 @@ async def record_positions(pod: VolumePod, network: Network, claim_name: str, te
         await store_positions(pod, claim, None, token)
         tell(f"{claim_name}: the newest block is unknown ({error})")
         return
-    for channel, files in chains.items():
-        if channel in positions:
-            continue
-        try:
-            positions[channel] = await _read_with_consenters(pod, claim_name, files)
-        except (ValueError, CommandFailed) as error:
-            positions[channel] = ChainPosition(is_unreadable=True)
-            block = f"the newest block of channel {channel}" if channel else "the newest block"
-            tell(f"{claim_name}: {block} is unknown ({error})")
+    unread = {channel: files for channel, files in chains.items() if channel not in positions}
+    positions |= await read_chains(
+        unread, partial(pod.read_file, claim_name), lambda text: tell(f"{claim_name}: {text}")
+    )
     readable = stored_positions.select_readable(positions)
     await store_positions(pod, claim, None if positions and not readable else positions, token)
     if readable:
         tell(f"{claim_name}: ends at {stored_positions.describe_positions(readable)}")
-    for channel, position in readable.items():
-        if position.tear is not None:
-            path, offset = position.tear
-            tell(f"{claim_name}: the Raft log of channel {channel} is damaged from byte {offset} of {path}")
+
+
+async def read_chains(
+    chains: Mapping[str, ChainFiles], read: FileReader, tell: Callable[[str], None]
+) -> dict[str, ChainPosition]:
+    """Return the position of each chain, and report any damage, which does not affect the other chains."""
+    positions = {}
+    for channel, files in chains.items():
+        try:
+            positions[channel] = await _read_with_consenters(files, read)
+        except (ValueError, CommandFailed) as error:
+            positions[channel] = ChainPosition(is_unreadable=True)
+            block = f"the newest block of channel {channel}" if channel else "the newest block"
+            tell(f"{block} is unknown ({error})")
+        if tear := positions[channel].tear:
+            path, offset = tear
+            tell(f"the Raft log of channel {channel} is damaged from byte {offset} of {path} (docs/reference/forks.md)")
+    return positions
 
 
 async def read_claim(pod: VolumePod, name: str) -> tuple[KubeObject, Sequence[Workload]]:
@@ -85,14 +94,14 @@ async def read_position(pod: VolumePod, claim: str, files: ChainFiles) -> ChainP
     return await _read_end(files, partial(pod.read_file, claim))
 
 
-async def _read_with_consenters(pod: VolumePod, claim: str, files: ChainFiles) -> ChainPosition:
+async def _read_with_consenters(files: ChainFiles, read: FileReader) -> ChainPosition:
     contents: dict[str, bytes] = {}
 
     async def read_once(path: str) -> bytes:
         if path not in files.block_files[:2]:  # only the newest files are needed twice, and each can have 64 MB
-            return await pod.read_file(claim, path)
+            return await read(path)
         if path not in contents:
-            contents[path] = await pod.read_file(claim, path)
+            contents[path] = await read(path)
         return contents[path]
 
     position = await _read_end(files, read_once)

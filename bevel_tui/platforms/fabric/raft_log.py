@@ -43,7 +43,7 @@ def read_log_end(content: bytes) -> RaftLogEnd:
 
 def _split_records(content: bytes) -> tuple[list[_WalRecord], int | None]:
     """Return the records before the preallocated zeros, and the offset of a record that the file's end cuts off."""
-    records = []
+    records: list[_WalRecord] = []
     offset = 0
     while length := int.from_bytes(content[offset : offset + _LENGTH_SIZE - 1], "little"):
         start = offset + _LENGTH_SIZE
