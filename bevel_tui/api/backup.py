@@ -177,7 +177,8 @@ async def restore_volumes(
     volumes, and defaults to the preset's class or else the cluster's default class. Volumes that are left from a
     rehearsal or from before a move are an error, unless `allow_destructive` contains ``older-volume``.
 
-    Raises BevelError on failure. The next call then restarts from the unfinished volume.
+    Raises BevelError on failure. The next call then restarts from the unfinished volume. If an archive is cut off or
+    corrupted, its volume is not created, and the error is raised after the other volumes have been restored.
     """
     from bevel_tui.operations.backup.restore_volumes import restore
 

@@ -241,6 +241,8 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
 
     Deploy the network afterwards. Raises BevelError.
     """
+    from bevel_tui.operations.backup import check_archives, restore_volumes
+
     context = options.context
     folder = options.folder
     kubeconfig = options.kubeconfig
@@ -250,20 +252,22 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
         await steps.check_volumes(
             backup, context, folder, kubeconfig=kubeconfig, storage_class=storage_class, allow_destructive=allowed
         )
+    damaged = await check_archives.find_damaged_archives(backup, folder, options.identities, warn)
     created = await steps.restore_backup(
         backup, context, kubeconfig=kubeconfig, vault=options.vault, allow_destructive=allowed, warn=warn
     )
     tell(f"{created} of {len(backup.objects) + len(backup.vault)} objects were created; the others already exist.")
     if backup.volumes:
-        filled = await steps.restore_volumes(
+        filled = await restore_volumes.restore(
             backup,
             context,
             folder,
             options.identities,
             kubeconfig=kubeconfig,
             storage_class=storage_class,
-            allow_destructive=allowed,
+            allowed=allowed,
             tell=warn,
+            damaged=damaged,
         )
         tell(f"{filled} of {len(backup.volumes)} volumes were created and populated.")
     _warn_about_gaps(backup, warn)

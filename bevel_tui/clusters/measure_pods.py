@@ -119,7 +119,7 @@ class _MeasurementReader:
             for mount in container.mounts:
                 claim = claims.get(mount.text("name"))
                 if claim and f"{namespace}/{claim}" not in self.volumes:
-                    with suppress(CommandFailed):  # the image has no df
+                    with suppress(CommandFailed):  # the image has no shell or no df
                         self.volumes[f"{namespace}/{claim}"] = await self._run_df(
                             pod, container.name, mount.text("mountPath")
                         )
@@ -130,7 +130,7 @@ class _MeasurementReader:
         if container is None:
             return
         output = b""
-        with suppress(CommandFailed):  # the image has no cat, or the kernel has no IPv6
+        with suppress(CommandFailed):  # the image has no shell, or the kernel has no IPv6
             async with self._client.exec(str(pod.namespace), pod.name, container, ["cat", *SOCKET_TABLES]) as stream:
                 while chunk := await stream.read():
                     output += chunk

@@ -1,5 +1,6 @@
 """Steps for stories that back up a network's volumes and restore them into a spare cluster."""
 
+import contextlib
 from pathlib import Path
 
 from tests.sequences.operator import PRESET, SPARE
@@ -9,6 +10,19 @@ from tests.sequences.workplace import Setup, make_scratch_folder, open_workplace
 def play(platform, clusters, story, *arguments):
     with make_scratch_folder() as folder, open_workplace(Setup(platform, clusters, True), folder) as workplace:
         workplace.runner.run(story(workplace.operator, *arguments))
+
+
+@contextlib.contextmanager
+def cut_streams(server, faults):
+    """Apply a list of faults, in turn, to the commands that contain a word. Each of them must be used."""
+
+    def choose_fault(command):
+        return next((queue.pop(0) for word, queue in faults.items() if word in command and queue), None)
+
+    server.stream_fault = choose_fault
+    yield
+    server.stream_fault = lambda command: None
+    assert not any(faults.values()), faults
 
 
 async def succeed(command):

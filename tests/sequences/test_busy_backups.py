@@ -8,7 +8,7 @@ import pytest
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.records.objects import KubeObject, Workload
 from tests.sandbox.older_volumes import find_nodes, write_blocks
-from tests.sequences.backup_stories import back_up, play, restore, succeed
+from tests.sequences.backup_stories import back_up, cut_streams, play, restore, succeed
 from tests.sequences.operator import PRESET, SPARE
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -52,7 +52,7 @@ def keep_writing(operator):
 
 @contextlib.contextmanager
 def fill_up_disks(operator):
-    """Make every write fail that adds a file to a volume."""
+    """Make unpacking fail, as if the volumes had less room than `df` reports."""
     volumes = operator.servers[SPARE].volumes
     write_files = volumes.write_files
 
@@ -91,10 +91,11 @@ async def restore_whole_fabric_network(operator):
     with fill_up_disks(operator):
         failed = await operator.deploy()
     assert failed.code == 1 and "No space left on device" in failed.output, failed.output
-    assert 0 in read_heights(operator, "orderer", "audit")
+    assert sorted(read_heights(operator, "orderer", "audit")) == heights
     assert not any(operator.objects(SPARE, "StatefulSet"))
 
-    await succeed(operator.deploy())
+    with cut_streams(operator.servers[SPARE], {"tar": ["lose-end"], "unpack": [None, "break"], "gzip": ["break"]}):
+        await succeed(operator.deploy())
     assert read_heights(operator, "", "audit") == []
     write_blocks(operator.world, 2)
     await operator.wait(40)
@@ -143,6 +144,11 @@ async def restore_only_validator(operator, options):
     await restore(operator, "nightly", "alpha", options=options)
     await restore(operator, "later", "beta")
     (newest,) = read_heights(operator, "member")
+    assert max(read_heights(operator, "validator"), default=0) < newest
+
+    server = operator.servers[SPARE]
+    with cut_streams(server, {"unpack": ["stall"]}):
+        assert (await operator.deploy("--timeout 300")).code == 4
     assert max(read_heights(operator, "validator"), default=0) < newest
 
     output = await succeed(operator.deploy())

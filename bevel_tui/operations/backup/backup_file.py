@@ -10,6 +10,7 @@ import itertools
 import json
 import os
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
@@ -202,6 +203,10 @@ def unwritable_error(path: Path, reason: str | None) -> BevelError:
 
 def rename_without_overwrite(path: Path, wanted: Path) -> bool:
     """Rename a file unless the new name is taken, and return whether it was renamed. Raises OSError."""
+    with suppress(OSError):  # with a hard link, the new name never refers to an empty file
+        wanted.hardlink_to(path)
+        path.unlink()
+        return True
     try:
         os.close(os.open(wanted, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))  # does not need hard link support
     except FileExistsError:

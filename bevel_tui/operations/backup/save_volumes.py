@@ -13,6 +13,7 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.exec_streams import retry_if_cut
 from bevel_tui.clusters.nodes.node_control import (
     NodeStartedExternally,
     run_while_stopped,
@@ -43,11 +44,11 @@ from bevel_tui.operations.backup.decide.decide_volumes import (
 from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode
 from bevel_tui.operations.backup.volume_encryption import encrypt
 from bevel_tui.operations.connections import open_reachable_clusters
+from bevel_tui.operations.volumes.copy_progress import CopyProgress
 from bevel_tui.operations.volumes.read_positions import read_claim, record_positions
 from bevel_tui.operations.volumes.volume_pod import (
     CONCURRENT_PODS,
-    LONG_IDLE_TIMEOUT,
-    SHORT_IDLE_TIMEOUT,
+    VolumePod,
     build_pull_secret,
     delete_leftover_pods,
     run_volume_pod,
@@ -62,6 +63,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, SecretStep
+from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
 #: a callback that receives progress messages
@@ -73,6 +75,9 @@ _PROGRESS = {
     (True, False): "{name}: copying volumes; the node stays stopped",
     (True, True): "{name}: taking volume snapshots; the node stays stopped",
 }
+#: how long to keep trying to start a stopped node while its cluster is not responding, and the pause between tries
+_OUTAGE_SECONDS = 300.0
+_OUTAGE_PAUSE = 5.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -351,9 +356,38 @@ async def _save_node(
             "saved. The volumes were not saved, because their content may have changed in the meantime.",
             remedy=describe_how_to_pause(node, settings.clusters[node.cluster].context),
         ) from None
+    except ApiError as error:
+        if error.is_transient and not node.is_stopped:
+            await _start_after_outage(settings, node)
+        raise
     if not node.is_stopped:
         stops.record_node_return(node.id)
         settings.tell(f"{name}: running again")
+
+
+async def _start_after_outage(settings: _SaveSettings, node: VolumeNode) -> None:
+    """Start a node whose copy failed along with the connection to its cluster. Raises BevelError if that stays down."""
+    context = settings.clusters[node.cluster].context
+    commands = []
+    for workload, count in node.replicas.items():
+        commands.append(
+            f"{kubectl(context, node.namespace)} scale --replicas={count} {workload.kind.lower()}/{workload.name}"
+        )
+    command = " && ".join(commands)
+    settings.tell(
+        f"{node.release}: waiting for cluster {node.cluster} to respond, to start the node again with: {command}"
+    )
+    with suppress(TimeoutError):
+        async with asyncio.timeout(_OUTAGE_SECONDS):
+            while True:
+                with suppress(ApiError):
+                    return await start_node(settings.find_pods(node))
+                await asyncio.sleep(_OUTAGE_PAUSE)
+    raise BevelError(
+        Code.CLUSTER_UNREACHABLE,
+        f"Cluster {node.cluster} stopped responding during the backup, so {node.release} may still be stopped.",
+        remedy=f"When the cluster responds again, start the node: {command}",
+    )
 
 
 async def _store_stop_tokens(access: ConnectedCluster, copy: NodeCopy) -> None:
@@ -366,19 +400,27 @@ async def _store_stop_tokens(access: ConnectedCluster, copy: NodeCopy) -> None:
 async def _copy_volumes(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:
     node = copy.node
     access = settings.clusters[copy.node.cluster]
-    idle_timeout = LONG_IDLE_TIMEOUT if node.is_stopped else SHORT_IDLE_TIMEOUT
-    async with run_volume_pod(
-        access, settings.network, node.namespace, list(copy.volumes), node.pod_spec, idle_timeout
-    ) as pod:
+    async with run_volume_pod(access, settings.network, node.namespace, list(copy.volumes), node.pod_spec) as pod:
         for claim, volume in copy.volumes.items():
-            name = f"{file_stem(result.backup)}.{claim}.tar.gz.age"
-            async with pod.archive(claim) as stream:
-                written = await encrypt(stream.read, _partial_path(settings.folder, name), settings.recipients)
-                # record the file now, so that it is deleted if closing the stream raises an error
-                result.volumes.append(replace(volume, file=name, size=written.size, digest=written.digest))
+            await _copy_volume(settings, pod, volume, result)
             if node.is_stopped and can_record_positions(*await read_claim(pod, claim)):
                 with suppress(ApiError):  # the backup is complete without them
                     await record_positions(pod, settings.network, claim, settings.tell)
+
+
+async def _copy_volume(settings: _SaveSettings, pod: VolumePod, volume: SavedVolume, result: _SavedVolumes) -> None:
+    claim = volume.name
+    name = f"{file_stem(result.backup)}.{claim}.tar.gz.age"
+    total = await pod.measure_files(claim)
+
+    async def copy() -> None:
+        progress = CopyProgress(total, lambda text: settings.tell(f"{claim}: copied {text}"))
+        async with pod.archive(claim, count=progress.add) as read:
+            written = await encrypt(read, _partial_path(settings.folder, name), settings.recipients)
+            # record the file now, so that it is deleted if the backup is cancelled while the stream closes
+            result.volumes.append(replace(volume, file=name, size=written.size, digest=written.digest))
+
+    await retry_if_cut(copy, lambda reason: settings.tell(f"{claim}: copying again, because {reason}"))
 
 
 async def _take_snapshots(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:

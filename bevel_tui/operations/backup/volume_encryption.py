@@ -48,6 +48,7 @@ async def encrypt(read: Callable[[], Awaitable[bytes]], path: Path, recipients: 
         with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
             target = _HashingFile(file)
             await _in_thread(source.loop, pyrage.encrypt_io, source, target, keys)
+            file.flush()
             await asyncio.to_thread(os.fsync, file.fileno())
         return EncryptedFile(source.size, target.digest.hexdigest())
     except BaseException as error:

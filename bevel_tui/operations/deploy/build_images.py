@@ -12,10 +12,8 @@ import re
 import secrets
 import shutil
 import tempfile
-import time
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -26,12 +24,13 @@ from bevel_tui.clusters.secret_references import environment_without_secrets
 from bevel_tui.clusters.socket_tables import SOCKET_TABLES, list_listening_ports
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.unplanned_steps import report_as_step
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.common.pod_roles import read_preset_env
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice, StepFinished, StepOutcome, StepStarted, StepWaiting
+from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.preset_problem import printable
@@ -67,29 +66,9 @@ async def build_images(run: Run, running: ObservedState) -> None:
             text = f"The sandbox does not build or run your code. It only simulates the deployment of {build.subject}."
             run.emit(Notice(text=text, code=CODE_NOT_RUN))
         elif not await evaluate(partial(_is_running, build), running, run.clusters):
-            with _report_as_step(run, build) as report:
+            cluster = build.deployments[0][0]
+            with report_as_step(run.emit, cluster, "image", f"image of {build.subject}") as report:
                 await _build_image(run, running, build, report)
-
-
-@contextmanager
-def _report_as_step(run: Run, build: ImageBuild) -> Iterator[Callable[[str], None]]:
-    """Report a build as a step in its first cluster, and yield a function that reports what the step is waiting for."""
-    cluster = build.deployments[0][0]
-    started = time.monotonic()
-    step = f"{cluster}/image of {build.subject}"
-    outcome: StepOutcome = "cancelled"
-    reason = None
-    run.emit(StepStarted(step=step, kind="image", cluster=cluster))
-    try:
-        yield lambda text: run.emit(StepWaiting(step=step, cluster=cluster, waiting_for=(text,)))
-        outcome = "ok"
-    except BevelError as error:
-        outcome = "failed"
-        reason = error.message
-        raise
-    finally:
-        took = time.monotonic() - started
-        run.emit(StepFinished(step=step, kind="image", cluster=cluster, outcome=outcome, duration=took, reason=reason))
 
 
 async def _build_image(run: Run, running: ObservedState, build: ImageBuild, report: Callable[[str], None]) -> None:

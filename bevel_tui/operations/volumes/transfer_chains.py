@@ -1,8 +1,9 @@
 """Copy chains between the volumes of stopped nodes, as `plan.decide.equal_copies` has decided.
 
-The data passes through this machine's memory, so the volumes can be in different namespaces and clusters. The old files
-are deleted first, because a volume may not have room for both copies. Until the new ones are complete, the claim is
-recorded as having no blocks of that chain, so the next run repeats an interrupted transfer.
+The data passes through this machine's memory, so the volumes can be in different namespaces and clusters. The target
+keeps its files until the new ones are complete, unless its volume has no room for both. In that case they are deleted
+first, which loses nothing, because a target is always an unused copy from a backup. While files are deleted or moved,
+the claim is recorded as having no blocks of that chain, so the next run repeats an interrupted transfer.
 """
 
 from __future__ import annotations
@@ -10,44 +11,56 @@ from __future__ import annotations
 import posixpath
 import time
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import AbstractAsyncContextManager
+from contextlib import AbstractAsyncContextManager, AbstractContextManager, suppress
 
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.exec_streams import CommandFailed, retry_if_cut
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
+from bevel_tui.operations.volumes.copy_progress import CopyProgress
 from bevel_tui.operations.volumes.read_positions import find_chains, read_claim, read_position, store_positions
 from bevel_tui.operations.volumes.volume_pod import (
-    LONG_IDLE_TIMEOUT,
     VolumePod,
     build_pull_secret,
     delete_leftover_pods,
+    name_staging_directory,
     run_volume_pod,
 )
 from bevel_tui.plan.decide.equal_copies import ChainTransfer, StoredCopy
+from bevel_tui.plan.decide.planned_pods import find_planned_pod
 from bevel_tui.plan.decide.pull_secrets import list_pull_secrets
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.platforms.common.chain_files import ChainFiles, ChainPosition
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.text.shell import kubectl
 
 _NO_BLOCKS = ChainPosition()
+#: the factor by which the same files may need more space in another file system
+_SPACE_MARGIN = 1.1
+
+Report = Callable[[str], None]
 
 
 async def transfer_chains(
     clusters: Mapping[str, ConnectedCluster],
     network: Network,
     transfers: Sequence[ChainTransfer],
-    tell: Callable[[str], None],
+    announce: Callable[[StoredCopy, StoredCopy], AbstractContextManager[Report]],
 ) -> None:
-    """Carry out the transfers. The caller must hold the Lease, and start the nodes only afterwards. Raises BevelError."""
+    """Carry out the transfers. The caller must hold the Lease, and start the nodes only afterwards. Raises BevelError.
+
+    The context of `announce(source, target)` spans the transfers between two nodes, and receives their progress.
+    """
 
     def mount(copy: StoredCopy) -> AbstractAsyncContextManager[VolumePod]:
         step = copy.step
-        return run_volume_pod(clusters[step.cluster], network, str(step.namespace), [copy.claim], {}, LONG_IDLE_TIMEOUT)
+        like = find_planned_pod(step, copy.claim)
+        return run_volume_pod(clusters[step.cluster], network, str(step.namespace), [copy.claim], like)
 
     by_pair: dict[tuple[str, str], list[ChainTransfer]] = {}
     for transfer in transfers:
@@ -57,11 +70,12 @@ async def transfer_chains(
         for cluster, namespace in sorted({(step.cluster, str(step.namespace)) for step in steps}):
             await delete_leftover_pods(clusters[cluster], namespace, network.name)
         for group in by_pair.values():
-            tell(f"Copying the newer blocks of {group[0].source.name} to {group[0].target.name}.")
-            await _create_claim(clusters[group[0].target.step.cluster], network, group[0].target)
-            async with mount(group[0].source) as source, mount(group[0].target) as target:
-                for transfer in group:
-                    await transfer_chain(network, transfer, source, target)
+            first = group[0]
+            with announce(first.source, first.target) as report:
+                await _create_claim(clusters[first.target.step.cluster], network, first.target)
+                async with mount(first.source) as source, mount(first.target) as target:
+                    for transfer in group:
+                        await transfer_chain(network, transfer, source, target, report)
     except ApiError as error:
         raise cluster_error(None, error) from None
 
@@ -80,12 +94,14 @@ async def _create_claim(access: ConnectedCluster, network: Network, copy: Stored
     await access.client.create(claim.json)
 
 
-async def transfer_chain(network: Network, transfer: ChainTransfer, source: VolumePod, target: VolumePod) -> None:
+async def transfer_chain(
+    network: Network, transfer: ChainTransfer, source: VolumePod, target: VolumePod, report: Report
+) -> None:
     """Carry out one transfer between mounted volumes. Raises BevelError, CommandFailed or ApiError."""
     channel = transfer.channel
     claim = transfer.target.claim
     new_files = await _verify_files(network, source, transfer.source, channel, transfer.position)
-    obsolete = [*new_files.derived_paths, *new_files.paths]
+    old_paths: Sequence[str] = ()
     old_position = transfer.target.positions[channel]
     if old_position == _NO_BLOCKS:
         old_files = (await find_chains(target, network, claim)).get(channel)
@@ -94,14 +110,52 @@ async def transfer_chain(network: Network, transfer: ChainTransfer, source: Volu
     if old_files is not None:
         if not _has_same_layout(old_files, new_files):
             raise _build_layout_error(transfer, new_files, old_files)
-        obsolete += old_files.paths
-    await _update_position(target, transfer, _NO_BLOCKS)
-    await target.delete_paths(claim, list(dict.fromkeys(obsolete)))
-    async with source.archive(transfer.source.claim, new_files.paths) as stream:
-        await target.unpack(claim, stream.read)
-    await _require_stopped(source, transfer.source)
+        old_paths = old_files.paths
+    size = await source.measure_files(transfer.source.claim, new_files.paths)
+    subject = f"the blocks of channel {channel}" if channel else "the blocks"
+
+    async def delete_old_files() -> None:
+        await _update_position(target, transfer, _NO_BLOCKS)
+        await target.delete_paths(claim, list(dict.fromkeys((*new_files.derived_paths, *new_files.paths, *old_paths))))
+
+    async def replace_files() -> None:
+        await target.delete_staging_directories(claim)
+        if not await _has_room_for_both(target, transfer.target, size, old_paths):
+            await delete_old_files()
+        staging = name_staging_directory()
+        progress = CopyProgress(size, lambda text: report(f"{subject} ({text})"))
+        async with source.archive(transfer.source.claim, new_files.paths, progress.add) as read:
+            await target.unpack(claim, read, staging)
+        await _require_stopped(source, transfer.source)
+        await delete_old_files()
+        await target.move_into_place(claim, staging, new_files.paths)
+
+    try:
+        await retry_if_cut(replace_files, lambda reason: report(f"another attempt to copy {subject}, because {reason}"))
+    except (BevelError, CommandFailed):
+        with suppress(ApiError, CommandFailed):  # the volume may be full
+            await target.delete_staging_directories(claim)
+        raise
     await _verify_files(network, target, transfer.target, channel, transfer.position)
     await _update_position(target, transfer, transfer.position)
+
+
+async def _has_room_for_both(pod: VolumePod, target: StoredCopy, size: int, old_paths: Sequence[str]) -> bool:
+    """Return False if `size` more bytes only fit without the old files. Raises BevelError if they don't fit at all."""
+    from rich.filesize import decimal
+
+    free = await pod.measure_free_space(target.claim)
+    if free is None or free >= size * _SPACE_MARGIN:
+        return True
+    old_size = await pod.measure_files(target.claim, old_paths) if old_paths else 0
+    if free + old_size >= size:
+        return False
+    raise BevelError(
+        Code.STEP_FAILED,
+        f"The volume of {target.name} has room for {decimal(free + old_size)}, but the newer blocks need {decimal(size)}.",
+        remedy=f"Raise spec.resources.requests.storage, and deploy again: {kubectl(pod.access.context, pod.namespace)} "
+        f"edit pvc {target.claim}",
+    )
 
 
 def _has_same_layout(old_files: ChainFiles, new_files: ChainFiles) -> bool:

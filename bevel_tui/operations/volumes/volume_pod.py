@@ -1,22 +1,29 @@
 """Run a pod that mounts a stopped node's volumes, to read or replace their files.
 
-The data only travels over the `kubectl exec` streams, never through a log, another pod or a disk.
+The data only travels over the `kubectl exec` streams, never through a log, another pod or a disk. New
+files are unpacked into a staging directory and moved into place once they are complete, so a node never finds a part
+of them. Each attempt has its own directory, because the command of a broken attempt may still be running.
 """
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
+import secrets
 import zlib
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
-from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from contextlib import asynccontextmanager
 from dataclasses import dataclass
+from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import JobFailed, delete_leftover_jobs, name_job, start_job
-from bevel_tui.clusters.kube.exec_streams import CommandFailed, ExecStream
+from bevel_tui.clusters.kube.api_errors import ApiError
+from bevel_tui.clusters.kube.exec_streams import CommandFailed, Produce, StreamCut, Write, retry_if_cut
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.network.model import Network
 from bevel_tui.operations.object_parts import SCHEDULING, select_fields
+from bevel_tui.operations.volumes.gzip_reader import GzipReader
 from bevel_tui.plan.pod_settings import apply_to_job, has_restricted_pods
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.errors import BevelError, Code
@@ -24,8 +31,8 @@ from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import MutableObject, Object, PodSpec
 from bevel_tui.records.restricted_job import KEPT
 from bevel_tui.records.steps import SecretStep
-from bevel_tui.records.text.shell import kubectl
-from bevel_tui.tasks import gather_or_stop
+from bevel_tui.records.text.shell import kubectl, read_script
+from bevel_tui.tasks import run_tasks
 
 ROLE_COPY = "volume-copy"
 CONTAINER = "copy"
@@ -33,32 +40,24 @@ CONTAINER = "copy"
 CONCURRENT_PODS = 4
 #: timeout in seconds for the pod to start; a cloud provider may have to attach the disk to another machine
 START = 600.0
-#: seconds without a command after which the pod exits. The longer time is for nodes that stay stopped, and lets the pod
-#: wait for a second pod to start
-SHORT_IDLE_TIMEOUT = 60
-LONG_IDLE_TIMEOUT = int(START) + 120
+#: seconds without a command after which the pod exits
+_IDLE_TIMEOUT = 60
+#: While bevel-tui needs the pod, it runs `sleep` there for long enough that `_WAIT` sees it, and then pauses. In seconds
+_KEEP_ALIVE = 25
+_KEEP_ALIVE_PAUSE = 10.0
 #: exits when no command has run for a while, so that the pod is not left behind if bevel-tui is killed; any process
 #: other than this shell counts as a command
 _WAIT = (
     'n=0; while sleep 20; do set -- /proc/[0-9]*; [ "$#" -gt 1 ] && n=0; n=$((n+20)); [ "$n" -le {} ] || exit 0; done'
 )
-#: Works with GNU tools and with busybox, which has no `find -delete`. `head` limits the input to the archive's size,
-#: because API servers before Kubernetes 1.30 cannot signal the end of input. Only root can set the mode of the volume's
-#: top directory, so other users unpack into a subdirectory first.
-FILL = (
-    'find "$2" -mindepth 1 -maxdepth 1 -exec rm -rf {} + && to="$2" && '
-    '{ [ "$(id -u)" = 0 ] || { to="$2/.unpacked" && mkdir "$to"; }; } && '
-    'head -c "$1" | tar -xzpf - --numeric-owner -C "$to" && '
-    '{ [ "$to" = "$2" ] || { find "$to" -mindepth 1 -maxdepth 1 -exec mv {} "$2" ";" && rmdir "$to"; }; }'
-)
-#: Unpacks an archive of unknown size. Each chunk follows a line with its size, and an empty chunk ends the input.
-_UNPACK = (
-    'while read -r size && [ "$size" -gt 0 ]; do dd bs="$size" count=1 iflag=fullblock 2>/dev/null || exit; done '
-    '| tar -xzpf - --numeric-owner -C "$1"'
-)
-_CHUNK_SIZE = 1024 * 1024
+_UNPACK = 'mkdir -p "$1" && tar -xzpf - --numeric-owner -C "$1"'
+#: the start of the name of every staging directory
+_STAGING = ".bevel-tui-staging-"
 #: the largest file that is read into memory; ledgers start a new file after about 64 MiB
 _MAX_FILE_SIZE = 512 * 1024 * 1024
+
+#: returns the next part of a stream, or b"" once it is complete
+Read = Callable[[], Awaitable[bytes]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,38 +68,73 @@ class VolumePod:
     namespace: str
     name: str
 
-    def archive(self, claim: str, paths: Sequence[str] = ()) -> AbstractAsyncContextManager[ExecStream]:
-        """Stream a volume's contents, or only `paths`, as a gzipped tar archive. Raises ApiError."""
+    @asynccontextmanager
+    async def archive(
+        self, claim: str, paths: Sequence[str] = (), count: Callable[[int], None] = lambda size: None
+    ) -> AsyncIterator[Read]:
+        """Stream a volume's contents, or only `paths`, as a gzipped tar archive.
+
+        `count` receives the uncompressed size of each part, which can be compared with `measure_files`.
+        """
         members = [f"./{path}" for path in paths] or ["."]
         command = ("tar", "-czf", "-", "-C", _folder_of(claim), *members)
-        return self.access.client.exec(self.namespace, self.name, CONTAINER, command)
+        reader = GzipReader()
+        async with self.access.client.exec(self.namespace, self.name, CONTAINER, command) as stream:
 
-    def fill(self, claim: str, size: int) -> AbstractAsyncContextManager[ExecStream]:
-        """Replace a volume's contents with a gzipped tar archive of `size` bytes. Raises ApiError."""
-        command = ("sh", "-c", FILL, "fill", str(size), _folder_of(claim))
-        return self.access.client.exec(self.namespace, self.name, CONTAINER, command, stdin=True)
+            async def read() -> bytes:
+                part = await stream.read()
+                count(reader.feed(part))
+                return part
 
-    async def unpack(self, claim: str, read: Callable[[], Awaitable[bytes]]) -> None:
-        """Add the files of a gzipped tar archive to a volume. `read` returns the next part, or b"" at the end."""
-        command = ("sh", "-c", _UNPACK, "unpack", _folder_of(claim))
-        async with self.access.client.exec(self.namespace, self.name, CONTAINER, command, stdin=True) as stream:
+            yield read
 
-            async def send() -> None:
-                while True:
-                    chunk = bytearray()
-                    while len(chunk) < _CHUNK_SIZE and (part := await read()):
-                        chunk += part
-                    await stream.write(b"%d\n%b" % (len(chunk), bytes(chunk)))
-                    if not chunk:
-                        return
+    async def fill(self, claim: str, produce: Produce) -> None:
+        """Replace a volume's contents with the gzipped tar archive that `produce` writes."""
+        await self._delete_entries(claim, "*")
+        staging = name_staging_directory()
+        await self._send_archive(f"{_folder_of(claim)}/{staging}", produce)
+        await self.move_into_place(claim, staging)
 
-            await gather_or_stop(stream.read(), send())  # tar can fail early, for example if the volume is full
+    async def unpack(self, claim: str, read: Read, directory: str = ".") -> None:
+        """Add the files of a gzipped tar archive to a directory of a volume."""
+
+        async def produce(write: Write) -> None:
+            while part := await read():
+                await write(part)
+
+        await self._send_archive(f"{_folder_of(claim)}/{directory}", produce)
+
+    async def move_into_place(self, claim: str, staging: str, paths: Sequence[str] = ()) -> None:
+        """Move a staging directory's contents, or only `paths`, to the volume's root, and delete the directory."""
+        script = read_script(__file__, "move_into_place.sh")
+        await self._run_once("sh", "-c", script, "move", f"{_folder_of(claim)}/{staging}", *paths)
+
+    async def delete_staging_directories(self, claim: str) -> None:
+        """Delete what interrupted copies have left in a volume."""
+        await self._delete_entries(claim, f"{_STAGING}*")
+
+    async def measure_files(self, claim: str, paths: Sequence[str] = (".",)) -> int:
+        """Return the disk space in bytes that a volume's files use, or 0 if it is unknown."""
+        try:
+            output = await self._run("du", "-sk", *(f"{_folder_of(claim)}/{path}" for path in paths))
+            return sum(int(line.split()[0]) for line in output.splitlines()) * 1024
+        except (CommandFailed, ValueError, IndexError):
+            return 0
+
+    async def measure_free_space(self, claim: str) -> int | None:
+        """Return a volume's free space in bytes, or None if it is unknown."""
+        try:
+            output = await self._run("df", "-Pk", _folder_of(claim))
+            return int(output.split()[-3]) * 1024
+        except (CommandFailed, ValueError, IndexError):
+            return None
 
     async def list_files(self, claim: str) -> list[str]:
         """Return the paths of a volume's files, relative to its root."""
         root = _folder_of(claim)
         output = await self._run("find", root, "-name", "lost+found", "-prune", "-o", "-type", "f", "-print")
-        return [line.removeprefix(f"{root}/") for line in output.decode(errors="replace").splitlines()]
+        paths = [line.removeprefix(f"{root}/") for line in output.decode(errors="replace").splitlines()]
+        return [path for path in paths if not path.startswith(_STAGING)]
 
     async def read_file(self, claim: str, path: str) -> bytes:
         """Return a file's content. Raises ValueError if it is too large."""
@@ -108,19 +142,45 @@ class VolumePod:
         decompressor = zlib.decompressobj(wbits=zlib.MAX_WBITS | 16)
         content = decompressor.decompress(compressed, _MAX_FILE_SIZE)
         if not decompressor.eof:
-            raise ValueError(f"{path} is too large, or was not received completely")
+            raise ValueError(f"{path} is too large")
         return content
 
     async def delete_paths(self, claim: str, paths: Sequence[str]) -> None:
         """Delete files and directories from a volume, if they exist."""
         await self._run("rm", "-rf", *(f"{_folder_of(claim)}/{path}" for path in paths))
 
+    async def keep_alive(self) -> None:
+        """Keep the pod from exiting while this process is busy with something else. Runs until it is cancelled."""
+        while True:
+            await asyncio.sleep(_KEEP_ALIVE_PAUSE)
+            with contextlib.suppress(ApiError, CommandFailed, TimeoutError):  # the next real command reports the error
+                async with asyncio.timeout(_KEEP_ALIVE + _KEEP_ALIVE_PAUSE):
+                    await self._run_once("sleep", str(_KEEP_ALIVE))
+
+    async def _send_archive(self, directory: str, produce: Produce) -> None:
+        command = ("sh", "-c", _UNPACK, "unpack", directory)
+        async with self.access.client.exec(self.namespace, self.name, CONTAINER, command, stdin=True) as stream:
+            await stream.send(produce)
+
+    async def _delete_entries(self, claim: str, pattern: str) -> None:
+        selection = ("-mindepth", "1", "-maxdepth", "1", "-name", pattern)
+        await self._run("find", _folder_of(claim), *selection, "-exec", "rm", "-rf", "{}", "+")
+
     async def _run(self, *command: str) -> bytes:
+        """Return the output of a command that is safe to repeat."""
+        return await retry_if_cut(partial(self._run_once, *command))
+
+    async def _run_once(self, *command: str) -> bytes:
         output = bytearray()
         async with self.access.client.exec(self.namespace, self.name, CONTAINER, command) as stream:
             while len(output) < _MAX_FILE_SIZE and (part := await stream.read()):
                 output += part
         return bytes(output)
+
+
+def name_staging_directory() -> str:
+    """Return a new name for a directory in which files wait until they are complete."""
+    return _STAGING + secrets.token_hex(4)
 
 
 def _folder_of(claim: str) -> str:
@@ -134,17 +194,18 @@ async def run_volume_pod(
     namespace: str,
     claims: Sequence[str],
     like: Object,
-    idle_timeout: int = SHORT_IDLE_TIMEOUT,
 ) -> AsyncIterator[VolumePod]:
     """Run a pod that mounts the given claims, and delete it on exit.
 
     `like` is the node's own pod spec, from which the scheduling settings and pull secrets are copied. Call
     `delete_leftover_pods` before starting the first pod. Raises BevelError or ApiError.
     """
-    job = build_job(name_job(ROLE_COPY), access.name, namespace, network, claims, like, idle_timeout)
+    job = build_job(name_job(ROLE_COPY), access.name, namespace, network, claims, like)
     with _explain_failure(access, namespace):
         async with start_job(access, job) as started:
-            yield VolumePod(access, namespace, await started.wait_for_start(START))
+            pod = VolumePod(access, namespace, await started.wait_for_start(START))
+            async with run_tasks(pod.keep_alive()):
+                yield pod
 
 
 async def delete_leftover_pods(access: ConnectedCluster, namespace: str, network: str) -> None:
@@ -166,6 +227,13 @@ def _explain_failure(access: ConnectedCluster, namespace: str) -> Iterator[None]
             f"The pod that copies the volumes in {namespace} in cluster {access.name} failed: {failure}",
             remedy=f"For details, run: {kubectl(access.context, namespace)} get pods,events",
         ) from None
+    except StreamCut as cut:
+        raise BevelError(
+            Code.STEP_FAILED,
+            f"The volumes in {namespace} in cluster {access.name} could not be copied completely, despite several "
+            f"attempts: {cut.message}.",
+            remedy="Run the command again. If that fails too, run it on a machine with a better connection to the cluster.",
+        ) from None
 
 
 def build_pull_secret(network: Network, step: SecretStep) -> Object:
@@ -185,7 +253,6 @@ def build_job(
     network: Network,
     claims: Sequence[str],
     like: Object,
-    idle_timeout: int = SHORT_IDLE_TIMEOUT,
 ) -> MutableObject:
     """Build the Job whose pod mounts the volumes. See `run_volume_pod` for `like`."""
     labels = {**network_labels(network.name), ROLE: ROLE_COPY}
@@ -202,7 +269,7 @@ def build_job(
                 "name": CONTAINER,
                 "image": network.probe_image,
                 "imagePullPolicy": "IfNotPresent",
-                "command": ["/bin/sh", "-c", _WAIT.format(idle_timeout)],
+                "command": ["/bin/sh", "-c", _WAIT.format(_IDLE_TIMEOUT)],
                 "resources": {
                     "requests": {"cpu": "100m", "memory": "64Mi"},
                     "limits": {"cpu": "2", "memory": "256Mi"},

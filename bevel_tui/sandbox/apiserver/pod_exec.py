@@ -1,7 +1,8 @@
 """Implements the exec and portforward subresources of pods.
 
 bevel-tui's own pods use exec to read and write volumes as archives; other pods run simulated commands. Each simulated
-volume contains a file with unique content, so tests can check whether a volume was restored.
+volume contains a file with unique content, so tests can check whether a volume was restored. The script that
+bevel-tui wraps around its commands is simulated here, and so are the faults in `ClusterState.stream_fault`.
 
 [kubernetes: apimachinery/pkg/util/remotecommand/constants.go; client-go/tools/remotecommand/websocket.go]
 """
@@ -10,6 +11,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import hashlib
 import json
 import re
 from collections.abc import Sequence
@@ -17,11 +19,12 @@ from collections.abc import Sequence
 from aiohttp import web
 
 from bevel_tui.clusters.kube import port_forward
+from bevel_tui.clusters.kube.exec_streams import SCRIPT_NAME
 from bevel_tui.records.objects import KubeObject, MutableObject, Pod
 from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.pod_logs import container_of
-from bevel_tui.sandbox.apiserver.state import ClusterState
+from bevel_tui.sandbox.apiserver.state import ClusterState, StreamFault
 from bevel_tui.sandbox.apiserver.volume_commands import is_volume_command, run_volume_command
 
 #: the protocol versions that report exit codes
@@ -38,7 +41,7 @@ async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: Mutable
 
     Raise ApiRefusal(400) if the container is not running, or ApiRefusal(501) if no simulator is running containers.
     """
-    command = request.query.getall("command", [])
+    direction, command = _unwrap(request.query.getall("command", []))
     if not is_volume_command(command) and cluster.commands is None:
         raise _build_no_containers_error()
     if not command:
@@ -50,45 +53,101 @@ async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: Mutable
         raise bad_request(f"container {container} is not running in pod {pod['metadata']['name']}")
     mount = _find_mount(cluster, pod, container, command)
     socket = web.WebSocketResponse(protocols=_PROTOCOLS, max_msg_size=0)
+    result = None
     if mount is None or not is_volume_command(command):
         if cluster.commands is None:
             raise _build_no_containers_error()
         result = await cluster.commands(pod["metadata"]["namespace"], pod["metadata"]["name"], container, command)
-        await socket.prepare(request)
-        await _send_result(socket, result)
-    else:
-        await socket.prepare(request)
-        with contextlib.suppress(ConnectionError):  # the client disconnected, so leave the volume unchanged
-            await _serve_volume_command(cluster, socket, *mount, command)
+    await socket.prepare(request)
+    connection = _ExecConnection(socket, direction, cluster.stream_fault(command))
+    with contextlib.suppress(ConnectionError):  # the client disconnected, so leave the volume unchanged
+        if result is not None:
+            await connection.send_result(result, result.output.encode())
+        elif mount is not None:
+            await _serve_volume_command(cluster, connection, *mount, command)
     await socket.close()
     return socket
 
 
-async def _serve_volume_command(
-    cluster: ClusterState, socket: web.WebSocketResponse, volume: str, root: str, command: Sequence[str]
-) -> None:
-    received = bytearray()
+def _unwrap(arguments: Sequence[str]) -> tuple[str, Sequence[str]]:
+    """Return the direction that bevel-tui's script checks, or "" if the script is not used, and the command."""
+    match arguments:
+        case ["sh", "-c", _, name, direction, *command] if name == SCRIPT_NAME:
+            return direction, command
+    return "", arguments
 
-    async def read_input(size: int) -> bytes:
-        while len(received) < size:
-            message = await socket.receive()
+
+class _ExecConnection:
+    """The streams of one command."""
+
+    def __init__(self, socket: web.WebSocketResponse, direction: str, fault: StreamFault | None) -> None:
+        self._socket = socket
+        self._direction = direction
+        self._fault = fault
+        self._unread = bytearray()
+        self._input = b""
+        self._is_input_cut = False
+
+    async def receive_input(self) -> bytes:
+        """Read chunks that each follow a line with their size, up to an empty one. Raise ConnectionError."""
+        chunks = []
+        while self._direction == "input" and (size := await self._read_size()):
+            chunks.append(await self._read(size))
+        self._input = b"".join(chunks)
+        if self._fault and self._input:
+            self._input = self._input[: len(self._input) // 2]
+            self._is_input_cut = True
+        return self._input
+
+    async def _read_size(self) -> int:
+        line = b""
+        while not line.endswith(b"\n"):
+            line += await self._read(1)
+        return int(line)
+
+    async def _read(self, size: int) -> bytes:
+        while len(self._unread) < size:
+            message = await self._socket.receive()
             if message.type is not web.WSMsgType.BINARY:
                 raise ConnectionResetError
-            received.extend(message.data[1:] if message.data[0] == _STDIN else b"")
-        data = bytes(received[:size])
-        del received[:size]
+            self._unread.extend(message.data[1:] if message.data[0] == _STDIN else b"")
+        data = bytes(self._unread[:size])
+        del self._unread[:size]
         return data
 
+    async def send_result(self, result: CommandResult, output: bytes = b"") -> None:
+        """Send the output, the errors and the status, or as much of them as the fault lets through."""
+        errors = result.errors
+        code = result.code
+        if self._direction:
+            digest = hashlib.sha256(self._input if self._direction == "input" else output).hexdigest()
+            errors += f"[receipt {'cut ' if self._is_input_cut else ''}{'failed ' if code else ''}{digest}  -]"
+            code = 0
+        if self._fault:
+            output = output[: len(output) // 2]
+        for start in range(0, len(output), _CHUNK_SIZE):
+            await _send(self._socket, _STDOUT, output[start : start + _CHUNK_SIZE])
+        if self._fault == "stall":
+            async for _ in self._socket:
+                pass
+        elif self._fault != "break":
+            await _send(self._socket, _STDERR, errors.encode())
+            await _send_status(self._socket, code)
+        elif self._socket.ws_protocol == _PROTOCOLS[0]:
+            await _send_status(self._socket, 0)
+
+
+async def _serve_volume_command(
+    cluster: ClusterState, connection: _ExecConnection, volume: str, root: str, command: Sequence[str]
+) -> None:
+    data = await connection.receive_input()
     try:
-        output = await run_volume_command(cluster.volumes, volume, root, command, read_input)
+        output = run_volume_command(cluster.volumes, volume, root, command, data)
     except ValueError as error:
         program = "tar" if command[0] == "sh" else command[0]
-        await _send_result(socket, CommandResult(1, errors=f"{program}: {error}"))
-        return
-    # as with a real API server, the status can arrive before the last of the output
-    await _send_result(socket, CommandResult(0))
-    for start in range(0, len(output), _CHUNK_SIZE):
-        await _send(socket, _STDOUT, output[start : start + _CHUNK_SIZE])
+        await connection.send_result(CommandResult(1, errors=f"{program}: {error}"))
+    else:
+        await connection.send_result(CommandResult(0), output)
 
 
 async def forward_pod_port(cluster: ClusterState, request: web.BaseRequest, pod: MutableObject) -> web.StreamResponse:
@@ -125,11 +184,8 @@ def _build_no_containers_error() -> ApiRefusal:
     return ApiRefusal(501, message, reason="NotImplemented")
 
 
-async def _send_result(socket: web.WebSocketResponse, result: CommandResult) -> None:
-    await _send(socket, _STDOUT, result.output.encode())
-    await _send(socket, _STDERR, result.errors.encode())
+async def _send_status(socket: web.WebSocketResponse, code: int) -> None:
     status: dict[str, object] = {"metadata": {}, "status": "Success"}
-    code = result.code
     if code:
         status |= {
             "status": "Failure",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import socket
 from collections import Counter
 from collections.abc import Awaitable, Callable, Sequence
+from typing import Literal
 
 from aiohttp import web
 
@@ -49,6 +50,8 @@ class ClusterState:
         self.kubelets = Kubelets(self.api)
         self.counts = Counts()
         self.faults: list[Fault] = []
+        #: given the command of a pods/exec request, says what happens to its data on the way
+        self.stream_fault: Callable[[Sequence[str]], StreamFault | None] = lambda command: None
         #: runs a command, given (namespace, pod, container, command); None if no simulator is running containers
         self.commands: Callable[[str, str, str, Sequence[str]], Awaitable[CommandResult]] | None = None
         #: connects to a pod's port, given (namespace, pod, port); None if no simulator is running containers
@@ -105,6 +108,10 @@ class ClusterState:
             self.logs.finish(meta["namespace"], meta["name"])
 
 
+#: - ``lose-end``: the second half of the input or output is lost, although the command exits normally
+#: - ``break``: the connection breaks halfway, which protocol v5 reports as a success
+#: - ``stall``: the connection stays open halfway, but carries nothing more
+StreamFault = Literal["lose-end", "break", "stall"]
 #: intercepts a request by returning a response or raising ApiRefusal; returns None to let it through
 Fault = Callable[["web.BaseRequest"], "web.StreamResponse | Awaitable[web.StreamResponse | None] | None"]
 _WRITES = {"create", "update", "patch", "delete", "deletecollection"}

@@ -41,6 +41,8 @@ class VolumeFiles:
     def __init__(self) -> None:
         self._files: dict[str, dict[str, bytes]] = {}
         self._generators: dict[str, Callable[[], Mapping[str, bytes]]] = {}
+        #: the size in bytes of every volume, which only limits the files that commands write
+        self.capacity = 1 << 40
 
     def read(self, volume: str) -> bytes:
         """Return a volume's contents as a gzipped tar archive."""

@@ -20,10 +20,11 @@ IMAGES = "Images"
 GATEWAY = "Gateway"
 DNS = "DNS"
 SETUP = "Setup"
+TRANSFERS = "Ledger copies"
 CHECKS = "Checks"
-_BY_KIND = {"cluster": CLUSTER, "image": IMAGES, "address": GATEWAY, "dns": DNS, "check": CHECKS}
+_BY_KIND = {"cluster": CLUSTER, "image": IMAGES, "transfer": TRANSFERS, "address": GATEWAY, "dns": DNS, "check": CHECKS}
 _BY_CHART_WORD = {"chaincode": "Chaincode", "channel": "Channels", "genesis": "Genesis", "keys": "Keys", "key": "Keys"}
-_FIRST = (CLUSTER, IMAGES, GATEWAY, DNS)
+_FIRST = (CLUSTER, IMAGES, TRANSFERS, GATEWAY, DNS)
 _IN_A_SENTENCE = {GATEWAY: "gateways", DNS: "DNS", SETUP: "the setup", "CAs": "CAs", "Genesis": "the genesis"}
 
 
@@ -84,7 +85,9 @@ def _make_plural(role: str) -> str:
 def order_titles(view: RunView, topics: Mapping[str, RunTopic]) -> tuple[str, ...]:
     """Return the topic titles in the order in which the plan starts them."""
     titles = dict.fromkeys(topics[name].title for name in view.steps if topics[name].is_counted)
-    return tuple(sorted(titles, key=lambda title: _FIRST.index(title) if title in _FIRST else 4 + (title == CHECKS)))
+    return tuple(
+        sorted(titles, key=lambda title: _FIRST.index(title) if title in _FIRST else len(_FIRST) + (title == CHECKS))
+    )
 
 
 def describe_work(view: RunView) -> str:
@@ -97,6 +100,8 @@ def describe_work(view: RunView) -> str:
         return "Connecting to the clusters"
     if IMAGES in running:
         return "Building an image from your code"
+    if TRANSFERS in running:
+        return "Copying the newest blocks between nodes"
     if all(step.started is None for step in view.steps.values()):
         return "Reading the clusters and the charts"
     if running == {CHECKS} or view.command == "check":
@@ -121,7 +126,7 @@ def qualify_step_name(step: StepView) -> str:
     """Return a step's name together with its owner, such as ``carrier/peer0`` or ``haproxy in east``."""
     if step.kind == "cluster":
         return f"kind cluster in {step.cluster}"
-    if step.kind in ("handoff", "image") or step.organization in step.label.split("-"):
+    if step.kind in ("handoff", "image", "transfer") or step.organization in step.label.split("-"):
         return name_step(step)
     if step.organization is None:
         return f"{name_step(step)} in {step.cluster}"

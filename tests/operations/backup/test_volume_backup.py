@@ -8,6 +8,7 @@ from collections.abc import AsyncIterator
 from contextlib import AbstractAsyncContextManager
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Literal
 
 import pyrage
@@ -19,7 +20,9 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes import node_stops
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.operations.backup import volume_snapshots
-from bevel_tui.operations.backup.backup_file import Backup
+from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
+from bevel_tui.operations.backup.check_archives import find_damaged_archives
+from bevel_tui.operations.backup.decide.damaged_volumes import select_omitted
 from bevel_tui.operations.backup.volume_encryption import compute_digest, decrypt, encrypt
 from bevel_tui.operations.volumes import volume_pod
 from bevel_tui.records.argocd import TRACKING
@@ -27,6 +30,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.apiserver.volume_files import pack_files
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.operations.backup.snapshot_controller import VERSION, SnapshotController
 from tests.operations.deploy.commands import bevel_tui
@@ -309,13 +313,34 @@ async def test_a_node_left_stopped_is_started_by_the_next_backup(running: Runnin
     assert said[0].startswith("An earlier backup left peer0 stopped")
 
 
-async def test_files_of_another_backup_are_refused(running: RunningSandbox, tmp_path: Path) -> None:
+async def test_a_file_that_differs_from_the_backup_is_reported(running: RunningSandbox, tmp_path: Path) -> None:
     backup, _ = await save(running, tmp_path, "supplychain-ca")
     file = tmp_path / backup.volumes[0].file
     file.write_bytes(file.read_bytes()[:-1])
     with pytest.raises(BevelError) as refused:
         await api.restore_volumes(backup, CONTEXT, tmp_path, PRIVATE, kubeconfig=str(running.kubeconfig))
-    assert refused.value.code is Code.USAGE and "corrupted" in refused.value.message
+    assert refused.value.code is Code.STEP_FAILED and "corrupted" in refused.value.message
+
+
+async def test_an_archive_that_was_saved_without_its_end_is_found(tmp_path: Path) -> None:
+    archive = pack_files({"ledger": b"blocks"})
+    volumes = []
+    for name, content in {"whole": archive, "cut": archive[:-1], "empty": b""}.items():
+        (tmp_path / name).write_bytes(pyrage.encrypt(content, [KEY.to_public()]))
+        claim = {"metadata": {"name": name}}
+        volumes.append(SavedVolume(release="ca", claim=claim, file=name, digest=compute_digest(tmp_path / name)))
+    damaged = await find_damaged_archives(SimpleNamespace(volumes=volumes), tmp_path, PRIVATE, print)
+    assert damaged.keys() == {"cut", "empty"}
+
+
+@pytest.mark.parametrize(
+    ("damaged", "omitted"),
+    [("datadir-peer", {"datadir-peer", "datadir-couchdb-peer"}), ("datadir-couchdb-peer", {"datadir-couchdb-peer"})],
+)
+async def test_a_state_database_is_never_restored_without_its_blocks(damaged: str, omitted: set[str]) -> None:
+    names = ("datadir-couchdb-peer", "datadir-peer")
+    volumes = [SavedVolume(release="peer", claim={"metadata": {"name": name}}) for name in names]
+    assert {volume.name for volume in select_omitted(volumes, (), [damaged])} == omitted
 
 
 async def test_a_large_volume_streams_through_little_memory(tmp_path: Path) -> None:

@@ -4,19 +4,29 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import json
 import os
 import shutil
-import subprocess
+from collections.abc import AsyncIterator
+from functools import partial
 from pathlib import Path
 from types import SimpleNamespace
 
+import aiohttp
 import pytest
+from aiohttp import web
+from aiohttp.test_utils import TestServer
 
-from bevel_tui.clusters.kube.exec_streams import CommandFailed
-from bevel_tui.operations.volumes.volume_pod import FILL, VolumePod
+from bevel_tui.clusters.kube import exec_streams
+from bevel_tui.clusters.kube.exec_streams import CommandFailed, StreamCut
+from bevel_tui.operations.volumes.volume_pod import VolumePod, name_staging_directory
+from bevel_tui.sandbox.apiserver.volume_files import pack_files
 from tests import alpine
 
 pytestmark = pytest.mark.outside
+
+PROGRAMS = "sh tar find rm gzip dd id mkdir mv tee cat sha256sum du df stat chown chmod"
+BLOCKS = os.urandom(700_000)  # several chunks
 
 
 @pytest.fixture(params=["gnu", "busybox"])
@@ -27,66 +37,160 @@ def tools(request: pytest.FixtureRequest, tmp_path: Path) -> dict[str, str]:
     busybox = alpine.BUSYBOX
     if busybox is None:
         pytest.skip("needs busybox")
-    for name in ("sh", "tar", "find", "rm", "head", "gzip", "dd", "id", "mkdir", "mv", "rmdir"):
+    for name in PROGRAMS.split():
         (tmp_path / "bin").mkdir(exist_ok=True)
         (tmp_path / "bin" / name).symlink_to(busybox)
     return {"PATH": str(tmp_path / "bin")}
 
 
-def test_a_volume_gets_the_archived_files_and_no_others(tools: dict[str, str], tmp_path: Path) -> None:
-    source, target = tmp_path / "source", tmp_path / "target"
-    (source / "db").mkdir(parents=True)
-    (source / "db" / "ledger").write_text("blocks")
-    (target / "lost+found").mkdir(parents=True)
-    (target / ".half").write_text("of an interrupted restore")
-    tar = shutil.which("tar", path=tools["PATH"])
-    archive = subprocess.run([str(tar), "-czf", "-", "-C", source, "."], env=tools, check=True, stdout=-1).stdout
-    shell = shutil.which("sh", path=tools["PATH"])
+class LocalContainer:
+    """Serves pods/exec with this machine's programs. Like protocol v5, it reports success whatever was lost."""
 
-    def fill(sent: bytes, size: int) -> int:
-        command = [str(shell), "-c", FILL, "fill", str(size), str(target)]
-        return subprocess.run(command, check=False, input=sent, env=tools, stderr=subprocess.DEVNULL).returncode
+    def __init__(self, tools: dict[str, str], folder: Path) -> None:
+        self.tools = tools
+        self.folder = folder
+        #: for each of the next commands, how many bytes of its input or output get through
+        self.limits: list[int] = []
 
-    assert fill(archive + b"more than the archive", len(archive)) == 0
-    assert [path.relative_to(target).as_posix() for path in sorted(target.rglob("*"))] == ["db", "db/ledger"]
-    assert fill(archive[:40], 40) != 0, "an archive that broke off"
+    async def serve(self, request: web.Request) -> web.WebSocketResponse:
+        socket = web.WebSocketResponse(protocols=["v4.channel.k8s.io"])
+        await socket.prepare(request)
+        limit = self.limits.pop(0) if self.limits else 1 << 40
+        command = [word.replace("/volumes/", f"{self.folder}/") for word in request.query.getall("command")]
+        process = await asyncio.create_subprocess_exec(*command, stdin=-1, stdout=-1, stderr=-1, env=self.tools)
 
+        async def feed(left: int) -> None:
+            with contextlib.closing(process.stdin), contextlib.suppress(ConnectionError):
+                async for message in socket:
+                    process.stdin.write(message.data[1:][:left])
+                    left -= len(message.data) - 1
+                    if left <= 0:
+                        return
+                    await process.stdin.drain()
 
-def mount_locally(tools: dict[str, str], folder: Path) -> VolumePod:
-    """Return a pod whose commands run on this machine. As before Kubernetes 1.30, their input is never closed."""
+        async def relay(channel: bytes, pipe: asyncio.StreamReader, left: int) -> None:
+            while data := await pipe.read(32768):
+                with contextlib.suppress(ConnectionError):
+                    await socket.send_bytes(channel + data[: max(left, 0)])
+                left -= len(data)
 
-    @contextlib.asynccontextmanager
-    async def execute(namespace, pod, container, command, stdin=False):
-        arguments = [argument.replace("/volumes", str(folder)) for argument in command]
-        process = await asyncio.create_subprocess_exec(*arguments, stdin=-1, stdout=-1, env=tools)
-
-        async def read() -> bytes:
-            output = await process.stdout.read(50_000)
-            if not output and await process.wait():
-                raise CommandFailed
-            return output.replace(bytes(folder), b"/volumes")
-
-        async def write(data: bytes) -> None:
-            process.stdin.write(data)
-            await process.stdin.drain()
-
-        with contextlib.closing(process.stdin):
-            yield SimpleNamespace(read=read, write=write)
-
-    return VolumePod(SimpleNamespace(client=SimpleNamespace(exec=execute)), "maker-net", "copy")
+        feeding = asyncio.create_task(feed(limit))
+        await asyncio.gather(relay(b"\1", process.stdout, limit), relay(b"\2", process.stderr, 1 << 40))
+        await process.wait()
+        with contextlib.suppress(ConnectionError):
+            await socket.send_bytes(b"\3" + json.dumps({"status": "Success"}).encode())
+        await socket.close()
+        await feeding
+        return socket
 
 
-async def test_one_directory_is_replaced_from_another_volume(tools: dict[str, str], tmp_path: Path) -> None:
-    blocks = os.urandom(2_500_000)  # several chunks
-    files = {"new/chains/main/blocks": blocks, "new/key": b"theirs", "old/chains/main/stale": b"", "old/key": b"ours"}
+@pytest.fixture
+def container(tools: dict[str, str], tmp_path: Path) -> LocalContainer:
+    files = {"new/chains/main/blocks": BLOCKS, "new/key": b"theirs", "old/chains/main/stale": b"", "old/.key": b"ours"}
     for name, content in files.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_bytes(content)
-    pod = mount_locally(tools, tmp_path)
+    return LocalContainer(tools, tmp_path)
 
-    await pod.delete_paths("old", ["chains/main", "absent"])
-    async with pod.archive("new", ["chains/main"]) as stream:
-        await pod.unpack("old", stream.read)
 
-    copied = {path: await pod.read_file("old", path) for path in await pod.list_files("old")}
-    assert copied == {"chains/main/blocks": blocks, "key": b"ours"}
+@pytest.fixture
+async def pod(container: LocalContainer, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[VolumePod]:
+    monkeypatch.setattr(exec_streams, "RETRY_PAUSES", (0, 0))
+    app = web.Application()
+    app.router.add_get("/{path:.*}", container.serve)
+    async with TestServer(app) as server, aiohttp.ClientSession() as session:
+
+        async def websocket(path, *, query, protocols):
+            return await session.ws_connect(server.make_url(path), params=query, protocols=protocols)
+
+        client = SimpleNamespace(exec=partial(exec_streams.run, SimpleNamespace(websocket=websocket)))
+        yield VolumePod(SimpleNamespace(client=client), "maker-net", "copy")
+
+
+def read_files(folder: Path) -> dict[str, bytes]:
+    return {path.relative_to(folder).as_posix(): path.read_bytes() for path in folder.rglob("*") if path.is_file()}
+
+
+async def read_archive(pod: VolumePod, claim: str, *paths: str) -> bytes:
+    archive = b""
+    async with pod.archive(claim, paths) as read:
+        while part := await read():
+            archive += part
+    return archive
+
+
+async def test_a_volume_gets_the_archived_files_and_no_others(pod: VolumePod, tmp_path: Path) -> None:
+    (tmp_path / "new/.hidden file").write_text("kept")
+    (tmp_path / "new").chmod(0o750)
+    archive = await read_archive(pod, "new")
+
+    await pod.fill("old", lambda write: write(archive))
+
+    assert read_files(tmp_path / "old") == read_files(tmp_path / "new")
+    assert os.getuid() != 0 or (tmp_path / "old").stat().st_mode & 0o777 == 0o750
+
+
+async def test_one_directory_is_replaced_from_another_volume(pod: VolumePod, tmp_path: Path) -> None:
+    staging = name_staging_directory()
+    async with pod.archive("new", ["chains/main"]) as read:
+        await pod.unpack("old", read, staging)
+    assert (tmp_path / "old/chains/main/stale").exists()
+
+    await pod.move_into_place("old", staging, ["chains/main"])
+
+    assert read_files(tmp_path / "old") == {"chains/main/blocks": BLOCKS, ".key": b"ours"}
+
+
+async def test_files_and_free_space_are_measured(pod: VolumePod) -> None:
+    assert await pod.measure_files("new") >= len(BLOCKS)
+    assert await pod.measure_files("absent") == 0
+    assert await pod.measure_free_space("new")
+
+
+async def test_an_archive_without_its_end_is_not_taken_for_complete(pod: VolumePod, container: LocalContainer) -> None:
+    container.limits = [len(await read_archive(pod, "new")) - 1]
+    with pytest.raises(StreamCut):
+        await read_archive(pod, "new")
+
+
+async def test_a_cut_file_is_read_again(pod: VolumePod, container: LocalContainer) -> None:
+    container.limits = [0, 1000]
+    assert await pod.read_file("new", "chains/main/blocks") == BLOCKS
+
+
+async def test_a_listing_that_stays_cut_is_an_error(pod: VolumePod, container: LocalContainer) -> None:
+    container.limits = [5] * 3
+    with pytest.raises(StreamCut):
+        await pod.list_files("new")
+
+
+@pytest.mark.parametrize("lost", [2, 300_000], ids=["the last chunk's size", "data"])
+async def test_a_cut_upload_leaves_no_file_where_a_node_looks(
+    pod: VolumePod, container: LocalContainer, tmp_path: Path, lost: int
+) -> None:
+    archive = pack_files({"chains/main/blocks": BLOCKS})
+    container.limits = [1000, len(b"%d\n%b0\n" % (len(archive), archive)) - lost]
+    with pytest.raises(StreamCut):
+        await pod.fill("old", lambda write: write(archive))
+    assert not (tmp_path / "old/chains").exists()
+
+    await pod.delete_staging_directories("old")
+    assert not list((tmp_path / "old").iterdir())
+
+
+async def test_a_failure_of_tar_is_not_hidden_by_the_pipeline(pod: VolumePod) -> None:
+    with pytest.raises(CommandFailed, match="absent"):
+        await read_archive(pod, "new", "absent")
+    with pytest.raises(CommandFailed):
+        await pod.fill("old", lambda write: write(b"not an archive" + BLOCKS))
+
+
+async def test_a_missing_program_is_not_taken_for_empty_output(
+    pod: VolumePod, container: LocalContainer, tmp_path: Path
+) -> None:
+    (tmp_path / "few").mkdir()
+    for name in ("sh", "find", "sha256sum"):  # not from Debian's BusyBox, whose shell has all programs built in
+        (tmp_path / "few" / name).symlink_to(shutil.which(name))
+    container.tools = {"PATH": str(tmp_path / "few")}
+    with pytest.raises(CommandFailed, match="tee"):
+        await pod.list_files("new")

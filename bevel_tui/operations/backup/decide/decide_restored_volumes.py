@@ -10,17 +10,20 @@ provision the volumes, and deletes it once they are bound.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 from bevel_tui.diagnosis.preflight.storage import DEFAULT_CLASS
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.backup_source import list_volume_origins
+from bevel_tui.operations.backup.decide.completeness import plan_steps
+from bevel_tui.operations.backup.decide.damaged_volumes import select_omitted
 from bevel_tui.operations.backup.decide.decide_volumes import SNAPSHOTS
 from bevel_tui.operations.backup.decide.stale_copies import can_fill, is_restored_from, list_stale_volumes
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.planned_pods import find_planned_pod
 from bevel_tui.plan.decide.pull_secrets import list_missing_pull_secrets
 from bevel_tui.plan.observed.data_origins import is_usable, list_mounted_claims
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each
@@ -31,7 +34,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.network import Storage
 from bevel_tui.records.objects import JsonField, JsonView, KubeObject, Object, Pod
-from bevel_tui.records.steps import SecretStep
+from bevel_tui.records.steps import ReleaseStep, SecretStep
 
 _VERSION = "storage.k8s.io/v1"
 #: the label that marks a temporary StorageClass
@@ -56,20 +59,31 @@ class RestoredVolumes:
     notes: tuple[str, ...]
     #: volumes that an earlier restore filled and that are not in use, whose positions are read again
     unused: tuple[SavedVolume, ...] = ()
+    #: missing volumes that cannot be restored, because an archive is damaged
+    omitted: tuple[SavedVolume, ...] = ()
+    #: the claims of `omitted` volumes that an earlier restore created, and that no node has used
+    abandoned_claims: tuple[KubeObject, ...] = ()
+    #: release -> the spec of its node's pod, so that new volumes are created where the node will run
+    node_pods: Mapping[str, Object] = field(default_factory=dict)
 
 
 def decide_restored_volumes(
-    backup: Backup, network: Network, storage_class: str | None, allowed: Collection[str], running: ObservedState
+    backup: Backup,
+    network: Network,
+    storage_class: str | None,
+    allowed: Collection[str],
+    running: ObservedState,
+    damaged: Collection[str] = (),
 ) -> RestoredVolumes:
     """Decide which volumes to restore. `storage_class` is the StorageClass that the user specified, if any.
 
-    `allowed` holds the ``--allow-destructive`` values. Raises BevelError if the cluster has stale copies of the volumes,
-    or cannot create them.
+    `allowed` holds the ``--allow-destructive`` values, and `damaged` names the volumes whose archives are unusable.
+    Raises BevelError if the cluster has stale copies of the volumes, or cannot create them.
     """
     loss_gate.enforce(loss_gate.evaluate(list_stale_volumes(backup, running), allowed))
     cluster = backup.cluster
     missing = []
-    notes = []
+    kept = {}
     unused = []
     is_retired = running.records_in(cluster).successor is not None
     claims = apply_to_each(lambda volume: running.get(cluster, KubeObject(volume.claim).ref), backup.volumes)
@@ -77,16 +91,59 @@ def decide_restored_volumes(
         if not claim or can_fill(volume, claim):
             missing.append(volume)
         else:
-            notes.append(_describe_existing_volume(backup, volume, claim, is_retired=is_retired))
+            kept[volume.name] = _describe_existing_volume(backup, volume, claim, is_retired=is_retired)
             if _can_read_again(running, network, cluster, claim):
                 unused.append(volume)
+    omitted = select_omitted(missing, unused, damaged)
+    notes = [kept[volume.name] for volume in backup.volumes if volume.name in kept and volume not in omitted]
+    unused = [volume for volume in unused if volume not in omitted]
+    missing = [volume for volume in missing if volume not in omitted]
+    abandoned = [
+        KubeObject(claim) for volume, claim in zip(backup.volumes, claims, strict=True) if claim and volume in omitted
+    ]
+    node_pods = _find_node_pods(backup, network, [*missing, *unused])
+    for release, pod in node_pods.items():
+        if not _has_matching_node(running, cluster, pod):
+            notes.append(f"No Kubernetes node matches the node_selector of {release}, so the restore ignores it")
+            node_pods[release] = {**pod, "nodeSelector": {}}
     storage = next((each.storage for each in network.clusters if each.name == cluster), None)
     missing = _assign_cluster_classes(running, cluster, missing, storage, storage_class)
     classes = _list_temporary_classes(running, cluster, missing, storage, storage_class)
     if any(volume.snapshot for volume in missing):
         _require_snapshot_controller(running, cluster)
     pull_secrets = list_missing_pull_secrets(running, network, backup.organization)
-    return RestoredVolumes(tuple(missing), tuple(classes), tuple(pull_secrets), tuple(notes), tuple(unused))
+    return RestoredVolumes(
+        missing=tuple(missing),
+        temporary_classes=tuple(classes),
+        pull_secrets=tuple(pull_secrets),
+        notes=tuple(notes),
+        unused=tuple(unused),
+        omitted=tuple(omitted),
+        abandoned_claims=tuple(abandoned),
+        node_pods=node_pods,
+    )
+
+
+def _find_node_pods(backup: Backup, network: Network, volumes: Sequence[SavedVolume]) -> dict[str, Object]:
+    steps = plan_steps(network, backup.organization) if volumes else ()
+    releases = {step.release: step for step in steps if isinstance(step, ReleaseStep)}
+    pods: dict[str, Object] = {}
+    for volume in volumes:
+        if volume.release in releases and not pods.get(volume.release):
+            pods[volume.release] = find_planned_pod(releases[volume.release], volume.name)
+    return pods
+
+
+def _has_matching_node(running: ObservedState, cluster: str, pod: Object) -> bool:
+    """Return False if a pod's selector is known to match no node. The backup's preset may describe a lost cluster."""
+    selector = JsonView(pod).mapping("nodeSelector")
+    if not selector:
+        return True
+    try:
+        nodes = running.list(cluster, "v1", "Node")
+    except Forbidden:
+        return True
+    return any(selector.items() <= KubeObject(node).labels.items() for node in nodes)
 
 
 def _can_read_again(running: ObservedState, network: Network, cluster: str, claim: KubeObject) -> bool:

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import base64
 from collections.abc import Mapping
+from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.kube.exec_streams import CommandFailed
+from bevel_tui.clusters.kube.exec_streams import CommandFailed, retry_if_cut
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.decide.reissued_certificates import list_reissued
 from bevel_tui.plan.decide.steps.lost_objects import (
@@ -90,7 +91,7 @@ async def _read_files(access: ConnectedCluster, copy: MountedObject) -> dict[str
     data = {}
     for key, path in copy.paths.items():
         try:
-            data[key] = await _read_file(access.client, copy, path)
+            data[key] = await retry_if_cut(partial(_read_file, access.client, copy, path))
         except CommandFailed as failure:
             if key in copy.necessary_keys:
                 raise _unreadable_error(access, copy, str(failure)) from None

@@ -1,0 +1,107 @@
+"""Backups and restores over connections that lose data, and restores of the cut archives that 0.9.0 could write."""
+
+import copy
+import hashlib
+import re
+from dataclasses import replace
+from pathlib import Path
+
+import pyrage
+import pytest
+
+from bevel_tui import api
+from bevel_tui.records.labels import UNFINISHED
+from bevel_tui.records.objects import KubeObject, Workload
+from tests.sequences.backup_stories import back_up, cut_streams, play, restore, succeed
+from tests.sequences.operator import PRESET, SPARE
+from tests.sequences.test_busy_backups import lose_east
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
+
+PEER = "datadir-fabric-peernode-peer0-0"
+COUCHDB = "datadir-couchdb-fabric-peernode-peer0-0"
+
+
+def list_claims(operator, namespace):
+    return {claim.name: claim for claim in map(KubeObject, operator.objects(SPARE, "PersistentVolumeClaim", namespace))}
+
+
+def cut_archive(operator, folder, organization, claim):
+    """Cut an archive's last byte, and record its digest as if it had arrived that way. Return the backup's file."""
+    (file,) = Path(folder).glob(f"trade.{organization}.*Z.age")
+    key = Path("key.txt").read_bytes()
+    identity = pyrage.x25519.Identity.from_str(re.search(r"AGE-SECRET\S+", key.decode())[0])
+    backup = api.unseal_backup(file.read_bytes(), [key])
+    (volume,) = (volume for volume in backup.volumes if volume.name == claim)
+    path = Path(folder, volume.file)
+    path.write_bytes(pyrage.encrypt(pyrage.decrypt(path.read_bytes(), [identity])[:-1], [identity.to_public()]))
+    cut = replace(volume, size=volume.size - 1, digest=hashlib.sha256(path.read_bytes()).hexdigest())
+    volumes = tuple(cut if other is volume else other for other in backup.volumes)
+    file.write_bytes(api.seal_backup(replace(backup, volumes=volumes), [operator.public_key]))
+    return file
+
+
+async def copy_over_a_bad_link(operator):
+    document = copy.deepcopy(operator.preset)
+    selector = {"kubernetes.io/os": "linux"}
+    document["pods"] = {**document.get("pods", {}), "roles": {"validator": {"node_selector": selector}}}
+    operator.write_preset(document, "a node selector for validators")
+    await succeed(operator.deploy())
+    options = f"--to {operator.public_key} --volumes copy --release validator-1 --as alpha --yes"
+    with cut_streams(operator.servers["east"], {"tar": ["lose-end", "break", "lose-end", "break"]}):
+        failed = await operator.run(f"bevel-tui backup {PRESET} --folder failed {options}")
+    assert failed.code == 1, failed.output
+    assert not [path for path in Path("failed").iterdir() if ".tar.gz" in path.name]
+    assert all(Workload(node).replicas for node in operator.objects("east", "StatefulSet"))
+
+    with cut_streams(operator.servers["east"], {"tar": ["break", "lose-end"]}):
+        await back_up(operator, "nightly")
+    await lose_east(operator)
+    selectors = []
+
+    def record_selector(resource, event):
+        if event.obj["kind"] == "Job":
+            selectors.append(Workload(event.obj).pod_spec.mapping("nodeSelector"))
+
+    operator.servers[SPARE].store.listeners.append(record_selector)
+    with cut_streams(operator.servers[SPARE], {"unpack": ["lose-end", "break"], "gzip": ["lose-end", "stall"]}):
+        assert ": ends at block " in await restore(operator, "nightly", "alpha")
+    assert selector in selectors
+
+
+def test_cut_copies_are_repeated_or_fail_the_command():
+    play("besu", 1, copy_over_a_bad_link)
+
+
+async def restore_cut_archives(operator):
+    await succeed(operator.deploy())
+    await back_up(operator, "older")
+    await operator.wait(5)
+    await back_up(operator, "nightly")
+    await lose_east(operator)
+    await restore(operator, "nightly", "alpha")
+    await restore(operator, "nightly", "beta")
+    # 0.9.0 has failed to fill the peer's volume, after filling its database
+    await succeed(operator.run(f"kubectl --context {SPARE} -n beta-net label pvc {PEER} {UNFINISHED}=unfinished"))
+    file = cut_archive(operator, "nightly", "beta", PEER)
+    others = list_claims(operator, "beta-net").keys() - {PEER, COUCHDB}
+
+    for _ in range(2):
+        failed = await operator.run(f"bevel-tui restore {file} --key key.txt --context {SPARE} --yes")
+        assert failed.code == 1 and f"{PEER}.tar.gz.age is incomplete" in failed.output, failed.output
+        assert list_claims(operator, "beta-net").keys() == others
+
+    older = cut_archive(operator, "older", "beta", COUCHDB)
+    remedy = re.search(r"bevel-tui restore OTHER-FILE .*", failed.output)[0]
+    failed = await operator.run(remedy.replace("OTHER-FILE", str(older)).replace("KEY-FILE", "key.txt") + " --yes")
+    assert failed.code == 1, failed.output
+    claims = list_claims(operator, "beta-net")
+    assert claims.keys() == others | {PEER} and UNFINISHED not in claims[PEER].labels
+
+    await succeed(operator.deploy())
+    await succeed(operator.run(f"bevel-tui status {PRESET}"))
+
+
+@pytest.mark.repeated
+def test_a_restore_leaves_out_only_what_a_cut_archive_makes_unusable():
+    play("fabric", 1, restore_cut_archives)
