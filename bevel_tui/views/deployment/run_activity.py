@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from bevel_tui.network.catch_up import describe_briefly
 from bevel_tui.views.deployment.run_outline import name_problem
 from bevel_tui.views.deployment.run_topics import (
     assign_topics,
@@ -127,6 +128,8 @@ def _draw_steps(view: RunView, steps: list[StepView], now: float, canvas: Canvas
 
 def _describe_latest(view: RunView, step: StepView, width: int) -> str:
     """Return a step's problem, or else the newest of its events, its log lines and what it is waiting for."""
+    if step.awaited_nodes and step.state == "running":
+        return step.waiting_for[0] if len(step.waiting_for[0]) <= width else describe_briefly(step.awaited_nodes[0])
     if step.has_findings:
         return name_problem(step)
     if step.state in BAD:
