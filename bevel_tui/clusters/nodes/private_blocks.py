@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
@@ -22,7 +23,8 @@ _BLOCKS_PER_CONNECTION = 250
 #: Whole blocks are transferred, which takes much longer than a probe.
 _TIMEOUT_SECONDS = 120.0
 #: how many connections in a row may deliver nothing before the peer counts as not responding
-_ATTEMPTS = 2
+_ATTEMPTS = 3
+_RETRY_SECONDS = 3.0
 
 
 async def read_private_blocks(
@@ -44,6 +46,7 @@ async def read_private_blocks(
     failure_count = 0
     while remaining and failure_count < _ATTEMPTS:
         wanted = [(channel, number) for number in remaining[:_BLOCKS_PER_CONNECTION]]
+        await asyncio.sleep(failure_count * _RETRY_SECONDS)
         failure_count += 1
         with suppress(*_FAILURES):
             secret = await read_node_identity(client, node, reader.IDENTITY)

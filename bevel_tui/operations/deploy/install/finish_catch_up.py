@@ -22,7 +22,7 @@ from bevel_tui.operations.deploy.install.begin_catch_up import find_pods
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.wait_for_nodes import wait_until_caught_up
 from bevel_tui.plan.observed.catch_up_records import CatchUp, CatchUpRecord, build_patch
-from bevel_tui.plan.observed.questions import NewestBlocks
+from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.module_protocols import PrivateDataReader
 from bevel_tui.platforms.common.private_stores import PrivateBlock
@@ -40,8 +40,10 @@ UNFINISHED = "catch-up-unfinished"
 _POLL_SECONDS = 5.0
 #: A peer that has fetched nothing for this long is stuck. It includes the time in which a restarted peer finds the others.
 _STALL_SECONDS = 60.0
-#: If no other node can be queried, a peer has caught up once it commits at most this many blocks between two polls.
-_LIVE_BLOCKS = 15
+#: On a busy channel, a peer that has caught up can still be this many blocks behind.
+_USUAL_LAG = 15
+#: A peer that is downloading the ledger commits more blocks than this between two polls.
+_DOWNLOADED_BLOCKS = 15
 #: Only this many of a channel's newest blocks are checked, because each has to be downloaded.
 _MAX_CHECKED_BLOCKS = 50_000
 #: how many blocks are checked between two reports of progress
@@ -84,39 +86,46 @@ class _CatchingUpPeer:
     async def finish(self) -> None:
         try:
             if self.catch_up.record.phase != "ending":
-                await self._read_final_heights()
+                await self._confirm_heights()
                 await self._account_for_private_data()
         except _UnfinishedError as reason:
             self._warn(f"{reason} Deploy again to finish its catch-up and restore its settings.", UNFINISHED)
             return
         await self._restore_settings()
 
-    async def _read_final_heights(self) -> None:
-        """Read the heights of a peer that has caught up. Raises _UnfinishedError."""
+    async def _confirm_heights(self) -> None:
+        """Read the heights at which the peer has caught up. Raises _UnfinishedError."""
         network = self.ctx.network
-        channels = {store.channel for store in list_private_stores(network) if self.node in store.holders}
-        node_ids = tuple(node.id for node in list_ledger_nodes(network))
+        channels = sorted({store.channel for store in list_private_stores(network) if self.node in store.holders})
+        question = NewestBlocks(tuple(node.id for node in list_ledger_nodes(network)), network, self.ctx.plan)
+        loop = asyncio.get_running_loop()
+        started = loop.time()
         while True:
-            readings = dict(await read_newest_blocks(self.ctx.clusters, NewestBlocks(node_ids, network, self.ctx.plan)))
-            own = readings.pop(self.node.id, {})
-            if not channels <= own.keys():
-                raise _UnfinishedError(
-                    f"Cannot read the newest block of {self.node}. Check that it runs (bevel-tui status) and that you "
-                    "have permission for pods/portforward."
-                )
-            earlier = self.heights
-            self.heights = {channel: own[channel].height or 0 for channel in sorted(channels)}
-            is_advancing = False
-            for channel, height in self.heights.items():
-                others = [other[channel].height or 0 for other in readings.values() if channel in other]
-                if not others or height < max(others) - _LIVE_BLOCKS:
-                    is_advancing |= channel not in earlier or height > earlier[channel] + _LIVE_BLOCKS
-                    if others and not is_advancing:
-                        raise _UnfinishedError(f"{self.node} has block {height} of {max(others)} on channel {channel}.")
-            if not is_advancing:
+            readings = await read_newest_blocks(self.ctx.clusters, question)
+            waited = loop.time() - started
+            doubts = [doubt for channel in channels if (doubt := self._check_height(channel, readings, waited))]
+            if not doubts:
                 return
-            self.ctx.work.report_progress()
+            if waited > _STALL_SECONDS:
+                raise _UnfinishedError(doubts[0])
             await asyncio.sleep(_POLL_SECONDS)
+
+    def _check_height(self, channel: str, readings: NodeReadings, waited: float) -> str:
+        """Record the peer's height, and return a sentence if it may still be behind."""
+        heights = {node_id: own[channel].height or 0 for node_id, own in readings.items() if channel in own}
+        if self.node.id not in heights:
+            return (
+                f"Cannot read the newest block of {self.node}. Check that it runs (bevel-tui status) and that you have "
+                "permission for pods/portforward."
+            )
+        earlier = self.heights.get(channel)
+        height = self.heights[channel] = heights.pop(self.node.id)
+        if heights:
+            newest = max(heights.values())
+            return f"{self.node} has block {height} of {newest} on {channel}." if height < newest - _USUAL_LAG else ""
+        # With no other node to ask, only its speed shows that a peer is downloading, and a busy channel looks the same.
+        is_fast = earlier is None or height > earlier + _DOWNLOADED_BLOCKS
+        return f"{self.node} is still downloading channel {channel}." if is_fast and waited < _STALL_SECONDS else ""
 
     async def _account_for_private_data(self) -> None:
         """Wait for the data that the peer can fetch, and report the rest. Raises _UnfinishedError."""
@@ -174,12 +183,11 @@ class _CatchingUpPeer:
         if name not in self.catch_up.variables:
             return False
         config_map = KubeObject(await self.ctx.access(self.catch_up.step).client.get(self.catch_up.config_map))
-        initial = self.catch_up.variables[name]
         text = str(config_map.data.get(name, ""))
-        size = int(text if text.isdecimal() else initial)
+        size = int(text if text.isdecimal() else self.catch_up.variables[name])
         if blocking_count < size:
             return False
-        size = min(size * _BATCH_GROWTH, blocking_count + int(initial))
+        size = min(size * _BATCH_GROWTH, 2 * blocking_count)
         reason = f"so that it fetches private data for {size:,} blocks at a time"
         await self._restart(reason, replace(self.catch_up.record, phase="running"), {name: str(size)})
         return True
