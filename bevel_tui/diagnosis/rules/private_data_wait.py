@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import chain
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.records.snapshot import Snapshot
 
 #: A peer logs this every second while it holds a block back [fabric: gossip/privdata/pvtdataprovider.go]
 _WAITING_LINE = "Failed fetching private data from remote peers"
@@ -38,4 +41,18 @@ def find_private_data_wait(health: Health, state: NodeState, log_lines: Iterable
                 f"Node {state.node} is at block {figures.height:,} of {newest:,} on channel {figures.channel}, because it "
                 "waits at each block for private data that it cannot get from any other peer"
             )
+    return None
+
+
+def find_wait_at_host(snapshot: Snapshot, host: str) -> PrivateDataWait | None:
+    """Like `find_private_data_wait`, for the node that a check has reached at a hostname."""
+    for network in snapshot.networks:
+        health = evaluate_health(snapshot, network)
+        for state in health.nodes:
+            cluster = snapshot.cluster(state.cluster)
+            if host in state.hosts and cluster is not None:
+                logs = (
+                    log for key, log in cluster.logs.items() if key.startswith(f"{state.node.namespace}/{state.pod}/")
+                )
+                return find_private_data_wait(health, state, chain.from_iterable(logs))
     return None

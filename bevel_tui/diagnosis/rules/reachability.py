@@ -23,6 +23,7 @@ from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.relations.rollouts import has_newly_ready_pod, list_blamed_services
 from bevel_tui.diagnosis.rules.dependencies import is_address, list_node_services, locate_finding, locate_node
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
+from bevel_tui.diagnosis.rules.private_data_wait import find_wait_at_host
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channels, select_majority_ledger
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
@@ -157,7 +158,10 @@ def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results
     more = [f"names: {', '.join(names[:6])}{' ...' if len(names) > 6 else ''}"] if len(names) > 1 else []
     remedy = first.advice or NO_REMEDY + " Check the logs of the components involved."
     last_lines = _read_last_lines(snapshot, subject) if code in _STALLED_CODES else ()
-    if last_lines:
+    wait = find_wait_at_host(snapshot, split_target(first.target)[0]) if code == "LEDGER-BEHIND" else None
+    if wait:
+        cause, remedy = f"{wait.clause}.", wait.remedy
+    elif last_lines:
         sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
         cause = f"{cause} {sentence}"
     elif code == "LEDGER-PEERS":

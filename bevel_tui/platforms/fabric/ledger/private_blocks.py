@@ -99,7 +99,7 @@ def parse_block(message: bytes, msp_ids: Mapping[str, str]) -> PrivateBlock:
     held = set(_list_held_writes(message, number))
     codes = b"".join(_read_all(block, 3, 1)[_CODES : _CODES + 1])
     absent = []
-    members = []
+    members: list[tuple[tuple[str, str], frozenset[str]]] = []
     for position, (envelope, code) in enumerate(zip(_read_all(block, 2, 1), codes, strict=True)):
         payload = read_bytes(envelope, 1)
         if code or read_number(payload, 1, 1, 1) != _ENDORSER_TRANSACTION:
