@@ -134,12 +134,19 @@ def choose_transfers(targets: Iterable[StoredCopy], sources: Iterable[StoredCopy
         compatible = [copy for copy in copies if copy.storage_format == target.storage_format]
         for channel, position in target.positions.items():
             newest = _find_newest(compatible, channel)
-            if newest.positions[channel].rank > position.rank:
+            if newest is not None and _should_replace(position, newest.positions[channel]):
                 yield ChainTransfer(channel, newest, target)
 
 
-def _find_newest(copies: Iterable[StoredCopy], channel: str) -> StoredCopy:
-    return max((copy for copy in copies if channel in copy.positions), key=lambda copy: copy.positions[channel].rank)
+def _find_newest(copies: Iterable[StoredCopy], channel: str) -> StoredCopy | None:
+    """Return the newest copy of a channel whose Raft log is not torn."""
+    whole = [copy for copy in copies if channel in copy.positions and not copy.positions[channel].is_torn]
+    return max(whole, key=lambda copy: copy.positions[channel].rank, default=None)
+
+
+def _should_replace(own: ChainPosition, offered: ChainPosition) -> bool:
+    """A torn log keeps its orderer from starting, so any whole copy is better, unless blocks would be lost."""
+    return offered.height >= own.height if own.is_torn else offered.rank > own.rank
 
 
 def _find_format(network: Network, step: ReleaseStep, claim: KubeObject) -> str:
@@ -149,11 +156,11 @@ def _find_format(network: Network, step: ReleaseStep, claim: KubeObject) -> str:
 
 
 def predict_positions(
-    running: ObservedState, step: ReleaseStep, transfers: Iterable[ChainTransfer]
+    running: ObservedState, step: ReleaseStep, transfers: Iterable[ChainTransfer], channel: str
 ) -> Positions | None:
-    """Return a stopped node's positions after the transfers, or None if they are unknown."""
-    positions = read_stored_positions(running, step)
+    """Return a stopped node's positions after the transfers, or None if that of `channel` is unknown."""
+    positions = read_stored_positions(running, step, channel)
     for transfer in transfers:
-        if transfer.target.step.id == step.id:
+        if transfer.target.step.id == step.id and transfer.channel == channel:
             positions = {**(positions or {}), transfer.channel: transfer.position}
     return positions

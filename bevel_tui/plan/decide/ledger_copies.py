@@ -1,4 +1,4 @@
-"""Collect the facts for `newest_block`: who votes on each channel, and which blocks each node holds.
+"""Collect the facts for the rules in `recovery`: who votes on each channel, and which blocks each node holds.
 
 The claims show whether a node has lost data. Nodes and the ledger are only queried if such a node is about to start.
 """
@@ -11,10 +11,11 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from bevel_tui.network.membership import list_memberships
-from bevel_tui.network.services import list_services
 from bevel_tui.plan.decide.equal_copies import ChainTransfer, plan_transfers, predict_positions
-from bevel_tui.plan.decide.newest_block import check_start
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.recovery.bft_rule import check_bft_start
+from bevel_tui.plan.decide.recovery.known_ledger import KnownLedger
+from bevel_tui.plan.decide.recovery.raft_rule import check_raft_start
 from bevel_tui.plan.decide.start_verdict import LedgerCopy, RunState, StartVerdict, VolumeState
 from bevel_tui.plan.observed import fingerprints, volume_marks
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
@@ -28,15 +29,17 @@ from bevel_tui.plan.observed.node_roles import (
 from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, apply_to_each
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.observed.stored_positions import read_stored_positions
-from bevel_tui.plan.observed.stored_records import read_backup_time
+from bevel_tui.plan.observed.stored_records import find_applied_network, read_backup_time
 from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import add_dependent_ids, list_rendered, map_needs, select_releases
 from bevel_tui.platforms import names_and_ports
-from bevel_tui.platforms.common.membership import list_nodes
+from bevel_tui.platforms.common.chain_files import ChainPosition
+from bevel_tui.platforms.common.membership import Membership, list_nodes
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import KubeObject, Workload
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import ReleaseStep, Step
 
 #: annotation on a restored claim whose voter has started in a stage, until a deployment completes
@@ -45,6 +48,16 @@ CATCHING_UP = "bevel-tui.dev/catching-up"
 REWOUND_TO = "bevel-tui.dev/rewound-to"
 #: the role of a holder that runs its nodes with other tools
 PARTNER = "partner"
+#: allowed clock skew between this machine and a node, in seconds
+_CLOCK_TOLERANCE = 30
+
+
+@dataclass(frozen=True, slots=True)
+class _ChannelVoters:
+    """A channel's consensus service, and the quorums that it had before its voters changed."""
+
+    service: Service
+    former: tuple[NodeQuorum, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,8 +68,11 @@ class VoterStarts:
     transfers: tuple[ChainTransfer, ...] = ()
 
 
-def check_voter_starts(proposal: Proposal) -> VoterStarts:
-    """Apply `newest_block` to the observed state. The result is empty if no node starts on data that could fork."""
+def check_voter_starts(proposal: Proposal, *, may_await_block: bool = True) -> VoterStarts:
+    """Apply the ledger's rule to the observed state. The result is empty if no node starts on data that could fork.
+
+    See `check_bft_start` for `may_await_block`.
+    """
     facts = proposal.former_state
     members = platform(proposal.network.platform.type).members()
     if facts is None or members is None or facts.applied.platform.joins_chain:
@@ -79,16 +95,22 @@ def check_voter_starts(proposal: Proposal) -> VoterStarts:
         return VoterStarts()
     if has_run:
         copies = [_mark_unreachable(proposal, copy, steps[copy.node], readings) for copy in copies]
-    services = _list_voting_services(proposal, facts, copies, can_query=has_blocks)
-    transfers = _plan_transfers(proposal, services, copies, steps)
+    channels = _list_channel_voters(proposal, facts, copies, can_query=has_blocks)
+    transfers = _plan_transfers(proposal, [voters.service for voters in channels], copies, steps)
+    has_heights = platform(facts.applied.platform.type).checks().recovery is not None
     verdicts = []
-    for service in services:
-        add_block = partial(_add_block, proposal, service.channel, readings, transfers)
+    for voters in channels:
+        service = voters.service
+        add_block = partial(_add_block, proposal, voters, readings, transfers)
         holders = [add_block(copy, steps[copy.node]) for copy in copies if _is_on_channel(facts, service, copy.node)]
         holders += _list_outsiders(facts, service)
         if not has_run:  # the other nodes may not exist yet
             holders = [copy for copy in holders if copy.block is not None or copy.node in service.quorum.parts]
-        verdicts.append(check_start(service, holders, _choose_stage_size(facts)))
+        ledger = KnownLedger(service, holders, voters.former, has_heights=has_heights)
+        if service.channel:
+            verdicts.append(check_raft_start(ledger))
+        else:
+            verdicts.append(check_bft_start(ledger, may_await_block=may_await_block))
     return VoterStarts(tuple(verdicts), transfers)
 
 
@@ -245,7 +267,7 @@ def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadi
 
 
 def _mark_unreachable(proposal: Proposal, copy: LedgerCopy, step: ReleaseStep, readings: NodeReadings) -> LedgerCopy:
-    """Mark a silent node if its pod is not ready, or if it is another operator's, whose pod we cannot see."""
+    """Mark a silent node as down if its pod is not ready, or if it is another operator's and anyone may query it."""
     recovery = platform(proposal.network.platform.type).checks().recovery
     if recovery is None or copy.state != "running" or step.id in readings:
         return copy
@@ -253,12 +275,13 @@ def _mark_unreachable(proposal: Proposal, copy: LedgerCopy, step: ReleaseStep, r
         workloads = proposal.running.namespace(step.cluster, step.namespace).stateful_sets
         is_ready = any(workload.ready_replicas for workload in workloads if workload.ref in list_ledger_sets(step))
         return replace(copy, is_unreachable=not is_ready)
-    return replace(copy, is_unreachable=True)
+    is_public = any(one.probe == recovery.probe and one.exposed and not one.token for one in step.endpoints)
+    return replace(copy, is_unreachable=is_public)
 
 
-def _list_voting_services(
+def _list_channel_voters(
     proposal: Proposal, facts: PermanentFacts, copies: Sequence[LedgerCopy], *, can_query: bool
-) -> list[Service]:
+) -> list[_ChannelVoters]:
     """Return each channel's voters as the ledger lists them, or as they were last recorded if it does not respond."""
     if can_query:
         with contextlib.suppress(NoAnswer):
@@ -267,18 +290,30 @@ def _list_voting_services(
     nodes = {(copy.node.organization, copy.node.release): copy.node for copy in copies}
     empty = {(copy.node.organization, copy.node.release) for copy in copies if copy.volume == "empty"}
     never_started = empty.difference(list_nodes(facts.deployed))
-    services = []
+    channels = []
     for membership in list_memberships(facts):
-        if membership.is_interim:
+        if membership.is_interim or not membership.needed:  # a list without a quorum only admits nodes
             continue
-        voters = []
-        for member in (*membership.members, *membership.removed):
-            if member.node not in never_started:
-                outsider = LedgerNode(member.organization, "", "", member.release, membership.role, managed=False)
-                voters.append(nodes.get(member.node, outsider))
-        quorum = NodeQuorum(membership.count_needed(len(voters)) or membership.needed, tuple(voters))
-        services.append(Service("consensus", membership.service, quorum, membership.subject))
-    return services
+        names = [member.node for member in (*membership.members, *membership.removed)]
+        quorum = _build_quorum(membership, nodes, [name for name in names if name not in never_started])
+        earlier_names = membership.former
+        if earlier_names is None:
+            earlier_names = (frozenset(list_nodes(facts.founding, membership.role)),)
+        former = [_build_quorum(membership, nodes, sorted(each)) for each in earlier_names if each]
+        former = [each for each in former if set(each.parts) != set(quorum.parts)]
+        service = Service("consensus", membership.service, quorum, membership.subject)
+        channels.append(_ChannelVoters(service, tuple(former)))
+    return channels
+
+
+def _build_quorum(
+    membership: Membership, nodes: Mapping[tuple[str, str], LedgerNode], names: Sequence[tuple[str, str]]
+) -> NodeQuorum:
+    voters = []
+    for organization, release in names:
+        outsider = LedgerNode(organization, "", "", release, membership.role, managed=False)
+        voters.append(nodes.get((organization, release), outsider))
+    return NodeQuorum(membership.count_needed(len(voters)) or membership.needed, tuple(voters))
 
 
 def _plan_transfers(
@@ -307,7 +342,7 @@ def _is_on_channel(facts: PermanentFacts, service: Service, node: LedgerNode) ->
 
 def _add_block(
     proposal: Proposal,
-    channel: str,
+    voters: _ChannelVoters,
     readings: NodeReadings,
     transfers: Sequence[ChainTransfer],
     copy: LedgerCopy,
@@ -315,15 +350,15 @@ def _add_block(
 ) -> LedgerCopy:
     """Add the newest block that a node reports, or that its files will have when it starts."""
     running = proposal.running
+    channel = voters.service.channel
     figures = readings.get(step.id, {}).get(channel)
     if figures is not None:
-        hashes = tuple(figures.hashes.items())
-        return replace(copy, state="running", block=figures.height, has_leader=figures.has_leader, hashes=hashes)
+        return _add_figures(proposal, voters, figures, copy)
     if step.id in readings and copy.volume == "replaced":
         return replace(copy, volume="empty", block=0, needs_join=True)
     if copy.state == "running":
         return copy
-    positions = predict_positions(running, step, transfers)
+    positions = predict_positions(running, step, transfers, channel)
     if positions is not None and channel in positions:
         volume = "restored" if copy.volume == "empty" else copy.volume
         if not positions[channel].height and volume == "restored":  # an interrupted transfer has left partial files
@@ -331,7 +366,10 @@ def _add_block(
         position = positions[channel]
         block = max(position.height - 1, 0)
         hashes = ((block, position.last_hash),) if position.last_hash else ()
-        return replace(copy, volume=volume, block=block, position=position, hashes=hashes)
+        copy = replace(copy, volume=volume, block=block, position=position, hashes=hashes, is_torn=position.is_torn)
+        if channel:
+            return replace(copy, is_outdated=_has_former_consenters(voters, position))
+        return replace(copy, is_outdated=False) if _is_copied_after_change(proposal, voters, transfers, copy) else copy
     if positions is not None or copy.volume == "empty":
         return replace(copy, block=0, position=(), needs_join=bool(_list_joins(proposal, step)))
     joins = [join for join in _list_joins(proposal, step) if join.release == channel and copy.volume == "replaced"]
@@ -340,18 +378,55 @@ def _add_block(
     return copy
 
 
+def _add_figures(proposal: Proposal, voters: _ChannelVoters, figures: LedgerMetrics, copy: LedgerCopy) -> LedgerCopy:
+    """Add what a running node reports. Only an orderer tells how many voters it follows."""
+    metrics = platform(proposal.network.platform.type).checks().node_metrics(proposal.network)
+    pause = metrics.longest_pause if metrics else 0.0
+    return replace(
+        copy,
+        state="running",
+        block=figures.height,
+        has_leader=figures.has_leader,
+        hashes=tuple(figures.hashes.items()),
+        is_outdated=None if figures.voters is None else figures.voters != len(voters.service.quorum.parts),
+        is_stalled=figures.block_age is not None and figures.block_age > pause + _CLOCK_TOLERANCE,
+    )
+
+
+def _has_former_consenters(voters: _ChannelVoters, position: ChainPosition) -> bool | None:
+    """Return whether an orderer's files end before the last change of the consenters, or None if they do not tell."""
+    if position.consenters is None:
+        return None
+    if len(position.consenters) != len(voters.service.quorum.parts):
+        return True
+    names = sorted(host.partition(".")[0] for _, host in position.consenters)
+    if names == sorted(node.release for node in voters.service.quorum.list_nodes()):
+        return False
+    return any(names == sorted(node.release for node in former.list_nodes()) for former in voters.former)
+
+
+def _is_copied_after_change(
+    proposal: Proposal, voters: _ChannelVoters, transfers: Sequence[ChainTransfer], copy: LedgerCopy
+) -> bool:
+    """Return whether the records show that a validator's copy has today's validators, which its files do not tell."""
+    facts = proposal.former_state
+    if facts is None or not voters.former or not copy.is_returning:
+        return False
+    current = {(node.organization, node.release) for node in voters.service.quorum.list_nodes()}
+    sources = [transfer.source for transfer in transfers if transfer.target.step.id == copy.node.id]
+    if any(not source.is_restored for source in sources):  # a complete deployment has seen that node follow the chain
+        return facts.is_complete and set(list_nodes(facts.applied, copy.node.role)) == current
+    records = proposal.running.records_in(copy.node.cluster)
+    if not copy.backup or records.inventory_backup != copy.backup:
+        return False
+    saved = find_applied_network(proposal.network.name, [records])
+    return saved is not None and set(list_nodes(saved, copy.node.role)) == current
+
+
 def _list_outsiders(facts: PermanentFacts, service: Service) -> list[LedgerCopy]:
     """Return the partners, and the voters that only the ledger lists. None of them can be queried."""
     recovery = platform(facts.applied.platform.type).checks().recovery
     names = recovery.list_partners(facts.applied, service.channel) if recovery else ()
     partners = [LedgerNode(name, "", "", name, PARTNER, managed=False) for name in names]
-    unlisted = [node for node in service.quorum.list_nodes() if not node.organization]
+    unlisted = [node for node in service.quorum.list_nodes() if not node.cluster]
     return [LedgerCopy(node) for node in (*unlisted, *partners)]
-
-
-def _choose_stage_size(facts: PermanentFacts) -> int:
-    """Return a size below the genesis block's quorum, which is the one that validators with empty volumes follow."""
-    if platform(facts.applied.platform.type).checks().recovery is None:
-        return 0
-    sizes = [service.quorum.needed - 1 for service in list_services(facts.founding) if service.kind == "consensus"]
-    return max([1, *sizes])

@@ -1,4 +1,4 @@
-"""Turn the verdicts of `newest_block` into refusals and warnings. gate_table.toml has the ways forward."""
+"""Turn the verdicts of the rules in `recovery` into refusals and warnings. gate_table.toml has the ways forward."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ _CONSENTS: Mapping[Danger | None, str] = {
     "empty-quorum": GENESIS,
     "holder-ahead": OLDER_VOLUME,
     "unknown-height": OLDER_VOLUME,
+    "former-quorum": OLDER_VOLUME,
 }
 _MAX_HOLDERS = 4
 
@@ -32,7 +33,8 @@ def find_voter_starts(proposal: Proposal) -> VoterStarts:
     """Return the verdicts that apply to a command. There are none if the user has asked for a new ledger."""
     if starts_new_ledger(proposal.effects):
         return VoterStarts()
-    starts = check_voter_starts(proposal)
+    # a user who has consented does not want the run to fail if no new block arrives
+    starts = check_voter_starts(proposal, may_await_block=OLDER_VOLUME not in proposal.command.allowed)
     has_channels = any(verdict.is_raft for verdict in starts.verdicts)
     return VoterStarts() if GENESIS in proposal.command.allowed and not has_channels else starts
 
@@ -125,11 +127,17 @@ def _explain_danger(verdict: StartVerdict) -> str:
     if verdict.danger == "other-branch":
         ends = join_names([f"{copy.node} ends at block {copy.block}" for copy in verdict.holders])
         return f"The restored volume of {ends}, which is not part of {ledger} as its voters have it, up to block {verdict.block}."
+    if verdict.danger == "outdated-volume":
+        return f"The consenters of {ledger} have changed since the backup of {_join_nodes(verdict.holders)}."
+    if verdict.danger == "torn-log":
+        return f"The Raft log of {ledger} is damaged in the backup of {_join_nodes(verdict.holders)}."
     voters = _join_nodes(verdict.returning)
     if verdict.danger == "unequal-copies":
         return f"{voters} may have different copies of {ledger}."
     if verdict.empty_founder is not None:
         start = f"{verdict.empty_founder.node} would start {ledger} from block 0 with an empty volume"
+    elif verdict.danger == "former-quorum":
+        start = f"{voters} may continue {ledger} under its former voters, without the ones that were added later"
     elif all(voter.volume == "empty" for voter in verdict.voters):
         start = f"{voters} would start {ledger} from block 0 with an empty volume"
         if verdict.block:
@@ -162,13 +170,20 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
     steps = {step.id: step for step in select_releases(proposal.former_steps)}
     own = [holder for holder in verdict.holders if holder.node.managed and not _is_unread_backup(holder)]
     foreign = [holder for holder in verdict.holders if not holder.node.managed]
-    if verdict.danger == "other-branch":
+    if verdict.danger in {"other-branch", "outdated-volume", "torn-log"}:
         return "".join(_format_deletion(proposal, steps[holder.node.id]) for holder in own)
-    is_sole_validator = not verdict.is_raft and (len(verdict.voters) == 1 or verdict.empty_founder is not None)
+    has_sole_founder = any(voter.is_sole_founder for voter in verdict.returning)
+    is_sole_validator = not verdict.is_raft and (len(verdict.voters) == 1 or has_sole_founder)
     if platform(proposal.network.platform.type).checks().recovery is None:
         return f"Check in the logs of {_join_nodes(verdict.holders)} whether they have newer blocks, and back up their volumes."
     if is_sole_validator:
+        members = [holder for holder in own if holder not in verdict.voters]
+        if members and verdict.danger == "former-quorum":  # any copy will do, and stopping a member halts nothing
+            own = members
         own = own[:1]
+    elif verdict.danger == "former-quorum":  # the holders are fine, and it is the returning voters that are in doubt
+        own = []
+        foreign = []
     elif verdict.danger == "unknown-height":
         own = [holder for holder in own if holder.block is None]
     commands = "".join(_format_save_commands(proposal, steps[holder.node.id]) for holder in own)
@@ -210,6 +225,10 @@ def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
                 )
     if any(map(_is_unread_backup, verdict.copies)):
         advice.append("Run `bevel-tui restore` again, which reads the heights of the restored volumes.")
+    elif verdict.is_raft and any(
+        voter.volume == "restored" and voter.is_outdated is None for voter in verdict.returning
+    ):
+        advice.append("Run `bevel-tui restore` again, which reads the consenters in the restored volumes.")
     if any(holder.block is not None for holder in foreign):
         advice.append(f"Ask the operators of {_join_nodes(foreign)} to stop those nodes and save their volumes.")
     elif foreign:

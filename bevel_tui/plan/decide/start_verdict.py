@@ -1,4 +1,4 @@
-"""What each node holds of a channel, and the verdict on starting its voters. `newest_block` has the rule."""
+"""What each node holds of a channel, and the verdict on starting its voters. The rules are in `recovery`."""
 
 from __future__ import annotations
 
@@ -14,15 +14,25 @@ VolumeState = Literal["kept", "restored", "replaced", "empty"]
 #: whether the node takes part already, will do so after this run, or stays stopped
 RunState = Literal["running", "starting", "stopped"]
 #: why the voters cannot start safely. Each one is the `Effect.code` of a rule in gate_table.toml
-Danger = Literal["other-branch", "peer-ahead", "unequal-copies", "empty-quorum", "holder-ahead", "unknown-height"]
+Danger = Literal[
+    "other-branch",
+    "outdated-volume",
+    "torn-log",
+    "unequal-copies",
+    "peer-ahead",
+    "empty-quorum",
+    "holder-ahead",
+    "unknown-height",
+    "former-quorum",
+]
 
-#: how many blocks a validator may trail the others on a live chain, because the heights are read a moment apart
-_MAX_LAG = 3
 
-
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class LedgerCopy:
-    """What one node holds of a channel. `block` is the number of its newest block, or None if that is unknown."""
+    """What one node holds of a channel. `block` is the number of its newest block, or None if that is unknown.
+
+    Another operator's node is always described as ``kept`` and ``running``, because neither can be seen.
+    """
 
     node: LedgerNode
     volume: VolumeState = "kept"
@@ -32,12 +42,18 @@ class LedgerCopy:
     backup: str = ""
     #: equal for the restored orderers that have the same Raft log
     position: Hashable = None
+    #: whether the volume's Raft log has a damaged record
+    is_torn: bool = False
+    #: whether the node's blocks end before the last change of the voters, or None if that is unknown
+    is_outdated: bool | None = None
     #: None unless the node is a Raft voter that responds
     has_leader: bool | None = None
     #: whether the node's volume has nothing of the channel, not even its first block
     needs_join: bool = False
-    #: whether it should respond but is down, so that it may have been lost too
+    #: whether it should respond but is down. This only rules out a wait, and is never evidence of safety
     is_unreachable: bool = False
+    #: whether its next block is overdue, on a chain that also produces blocks while it is idle
+    is_stalled: bool = False
     #: whether it is the only validator in the genesis block, and so needs no other to continue from there
     is_sole_founder: bool = False
     #: (number, hash) of the last block in a restored volume, or of a running voter's blocks with those numbers
@@ -50,6 +66,16 @@ class LedgerCopy:
         """Whether this run starts the node without some of the data that it had."""
         return self.state == "starting" and self.volume != "kept"
 
+    @property
+    def is_intact(self) -> bool:
+        """Whether the node is known to have every block that it voted for. Another operator's may have lost some."""
+        return self.volume == "kept" and self.node.managed
+
+    @property
+    def is_silent(self) -> bool:
+        """Whether the node may be running, but does not tell us its height."""
+        return self.state == "running" and self.block is None
+
 
 @dataclass(frozen=True, slots=True)
 class StartStage:
@@ -57,6 +83,8 @@ class StartStage:
 
     voters: tuple[LedgerCopy, ...]
     awaited: tuple[LedgerCopy, ...]
+    #: whether the ledger must first commit a block without these voters
+    needs_new_block: bool = False
 
     def list_blocked(self, voter: LedgerCopy) -> list[LedgerCopy]:
         """Return the awaited nodes that a voter cannot wait for. One that has yet to join can wait after it starts."""
@@ -66,7 +94,7 @@ class StartStage:
 
 @dataclass(frozen=True, slots=True)
 class StartVerdict:
-    """The rule's answer for one channel. The `stages` also apply if the user accepts the `danger`."""
+    """A rule's answer for one channel. The `stages` also apply if the user accepts the `danger`."""
 
     service: Service
     copies: tuple[LedgerCopy, ...]
@@ -76,6 +104,8 @@ class StartVerdict:
     stages: tuple[StartStage, ...] = ()
     #: the highest known block that the voters have, or can download
     block: int = 0
+    #: the time of the backup that a Raft channel continues from, or "" if an orderer has kept a longer log
+    rewinds_to: str = ""
 
     @property
     def voters(self) -> list[LedgerCopy]:
@@ -93,13 +123,6 @@ class StartVerdict:
         return next((voter for voter in self.returning if voter.is_sole_founder and voter.volume == "empty"), None)
 
     @property
-    def rewinds_to(self) -> str:
-        """The time of the backup that a channel continues from, or "" if an orderer has kept a longer log."""
-        if not self.is_raft or any(voter.volume == "kept" for voter in list_leading_orderers(self)):
-            return ""
-        return max((voter.backup for voter in self.returning), default="")
-
-    @property
     def is_raft(self) -> bool:
         """Whether the voters replicate blocks through a leader."""
         return bool(self.service.channel)
@@ -110,41 +133,6 @@ def find_highest(copies: Iterable[LedgerCopy]) -> int:
     return max((copy.block or 0 for copy in copies), default=0)
 
 
-def is_current(verdict: StartVerdict, voter: LedgerCopy) -> bool:
-    """Return whether a voter is not known to be behind. One that has been stopped has to prove it."""
-    if voter.block is None:
-        return voter.volume == "kept" and voter.state == "running"
-    producers = {other.node for other in verdict.voters if (other.volume, other.state) == ("kept", "running")}
-    is_live = voter.node in producers and verdict.service.quorum.is_met(producers) and not verdict.is_raft
-    return voter.block >= verdict.block - (_MAX_LAG if is_live else 0)
-
-
-def list_survivors(verdict: StartVerdict) -> list[LedgerCopy]:
-    """Return the voters that have every block that they voted for, and that can take part."""
-    survivors = [voter for voter in verdict.voters if voter.volume == "kept" and not is_cut_off(verdict, voter)]
-    if not any(voter.has_leader for voter in verdict.voters):
-        survivors = [voter for voter in survivors if not voter.is_unreachable]
-    responding = [voter for voter in verdict.voters if voter.state == "running" and voter.block]
-    caught_up = [voter for voter in responding if is_current(verdict, voter)]
-    if verdict.service.quorum.is_met({voter.node for voter in caught_up}):  # the ledger has already resumed
-        survivors += caught_up
-    return survivors
-
-
-def is_cut_off(verdict: StartVerdict, voter: LedgerCopy) -> bool:
-    """Return whether a voter stays stopped, or is silent while the orderers that respond have no leader."""
-    if voter.state == "stopped":
-        return True
-    reports = {other.has_leader for other in verdict.voters} - {None}
-    return voter.state == "running" and voter.block is None and reports == {False}
-
-
-def list_present_voters(verdict: StartVerdict) -> list[LedgerCopy]:
-    """Return the voters that no stage delays, because they are running or have kept their data."""
-    return [voter for voter in verdict.voters if not voter.is_returning and voter.state != "stopped"]
-
-
-def list_leading_orderers(verdict: StartVerdict) -> list[LedgerCopy]:
-    """Return the orderers that may be ahead of the returning ones. A Raft log can be, even at the same block."""
-    returning_block = find_highest(verdict.returning)
-    return [voter for voter in list_present_voters(verdict) if voter.block is None or voter.block >= returning_block]
+def sort_by_height(copies: Iterable[LedgerCopy]) -> list[LedgerCopy]:
+    """Return the copies with the highest first and the empty ones last. Equal ones keep their order."""
+    return sorted(copies, key=lambda copy: (-(copy.block or 0), copy.volume == "empty"))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -184,11 +185,12 @@ def _evaluate_upcheck(where: str, answer: str) -> ResponseResult | None:
 async def _read_height(node: NodeAccess) -> list[LedgerMetrics]:
     from bevel_tui.platforms.ethereum.ledger.ledger_requests import request_batch  # only needed after a loss
 
-    (number,) = await request_batch(node, [("eth_blockNumber", [])], required=True)
+    (block,) = await request_batch(node, [("eth_getBlockByNumber", ["latest", False])], required=True)
     try:
-        return [replace(UNNAMED, height=int(number, 16))]
-    except (TypeError, ValueError):
-        raise ProbeError("answer", "eth_blockNumber did not return a number") from None
+        age = time.time() - int(block["timestamp"], 16)
+        return [replace(UNNAMED, height=int(block["number"], 16), block_age=age)]
+    except (KeyError, TypeError, ValueError):
+        raise ProbeError("answer", "eth_getBlockByNumber did not return the latest block") from None
 
 
 def _list_partners(network: Network, channel: str) -> list[str]:

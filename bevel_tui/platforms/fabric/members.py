@@ -43,6 +43,7 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
             list_name=name_list(channel, "consenters"),
             count_needed=count_majority,
             readers=_list_readers(recorded_state.applied, channel),
+            former=_list_former_consenters(facts, channel),
             has_updates=channel in updated_channels,
             advice=_RESUME_FIRST if has_uninstalled else _ADVICE,
             keeps_departed_members=False,
@@ -67,6 +68,16 @@ def _list_readers(network: Network, channel: str) -> tuple[str, ...]:
 def _list_updated_channels(planned: ChannelHistory, planner: UpdatePlanner) -> set[str]:
     open_channels = {update.channel for update in planned.updates if update.state != "done"}
     return open_channels | {unsigned.update.channel for unsigned in planner.unsigned if unsigned.update.joins}
+
+
+def _list_former_consenters(ledger: ChannelHistory, channel: str) -> tuple[frozenset[tuple[str, str]], ...]:
+    """Return a channel's consenters before each update that changed them."""
+    former = []
+    for index, update in enumerate(ledger.updates):
+        if update.channel == channel and update.orderer:
+            earlier = replace(ledger, updates=ledger.updates[:index])
+            former.append(frozenset(member.node for member in _list_consenters(earlier, channel, set())))
+    return tuple(former)
 
 
 def _list_consenters(

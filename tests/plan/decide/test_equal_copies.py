@@ -1,5 +1,7 @@
 """Which restored volumes receive a newer copy, and for how long a recorded position is believed."""
 
+from dataclasses import replace
+
 import pytest
 
 from bevel_tui.plan.decide.equal_copies import StoredCopy, choose_transfers
@@ -39,6 +41,23 @@ def test_surviving_volume_gives_but_never_receives():
 def test_database_in_another_format_is_not_copied():
     members = make_copy("archive", storage_format="FOREST", main=(0, 9)), make_copy("member", main=(0, 8))
     assert choose(make_copy("validator", main=(0, 5)), sources=members) == {("main", "member", "validator")}
+
+
+def tear(copy):
+    return replace(copy, positions={name: replace(end, tear=("0.wal", 64)) for name, end in copy.positions.items()})
+
+
+def test_torn_copy_is_replaced_by_a_whole_one_with_the_same_blocks():
+    assert choose(tear(make_copy("torn", main=(3, 7))), make_copy("b", main=(2, 7))) == {("main", "b", "torn")}
+
+
+def test_torn_copy_with_the_most_blocks_neither_gives_nor_receives():
+    copies = tear(make_copy("torn", main=(2, 9))), make_copy("b", main=(2, 7)), make_copy("c", main=(2, 5))
+    assert choose(*copies) == {("main", "b", "c")}
+
+
+def test_only_copy_stays_although_it_is_torn():
+    assert choose(tear(make_copy("torn", main=(2, 9)))) == set()
 
 
 def make_node(generation, replicas):

@@ -1,11 +1,15 @@
-"""The facts that `newest_block` gets from the claims, the records and the nodes, and the refusals that follow."""
+"""The facts that the rules in `recovery` get from the claims, the records and the nodes, and the refusals that follow."""
+
+from dataclasses import replace
 
 import pytest
 
 from bevel_tui.plan.decide.ledger_copies import CATCHING_UP, check_voter_starts
 from bevel_tui.plan.decide.network_state import describe_as_checks
 from bevel_tui.plan.decide.second_ledger import needs_deployment
-from bevel_tui.plan.observed import fingerprints, volume_marks
+from bevel_tui.plan.observed import fingerprints, stored_positions, volume_marks
+from bevel_tui.platforms.common.chain_files import ChainPosition
+from bevel_tui.records.labels import RESTORED
 from tests.plan.moving_world import CLAIM, deployed
 
 PEER = "east/bank-net/peer0"
@@ -62,7 +66,7 @@ def test_empty_validators_need_consent_only_if_they_cannot_catch_up(layout, dang
 def test_the_ledger_decides_who_votes():
     world = recover("only-validator", volumes=False)
     world.ledger_lists = {"validators": {f"0x{number:040x}": "" for number in range(4)}}
-    assert list_dangers(world) == []
+    assert list_dangers(world) == ["unknown-height"], "as the only validator, it would be an empty quorum"
 
 
 @pytest.mark.parametrize("was_restored", [False, True])
@@ -106,23 +110,99 @@ def test_a_replaced_volume_resumes_without_consent_only_if_its_node_could_catch_
 
 
 @pytest.mark.parametrize(("ready", "dangers"), [(1, []), (0, ["unknown-height"])])
-def test_silent_validators_count_as_survivors_only_if_their_pods_are_ready(ready, dangers):
-    world = recover("one-of-five-validators")
+def test_a_run_only_waits_for_silent_validators_whose_pods_are_ready(ready, dangers):
+    world = recover("half-of-the-validators")
     world.height = None
     for node in world.select("east", "StatefulSet"):
         world.put("east", {**node, "status": {"readyReplicas": ready}})
     assert list_dangers(world) == dangers
 
 
-@pytest.mark.parametrize("rpc", ["public", "token"])
-def test_another_operators_silent_validators_are_no_survivors(rpc):
-    world = recover("half-of-the-validators", volumes=False)
-    world.height = None
-    preset = world.preset("new")
-    mint, bank = preset.organizations
-    changes = {
-        "organizations": (mint.model_copy(update={"managed": False}), bank),
-        "exposure": preset.exposure.model_copy(update={"rpc": rpc}),
-    }
-    refusals = world.propose(preset.model_copy(update=changes)).refusals
-    assert "unknown-height" in [refusal.effect.code for refusal in refusals]
+def grow(layout, **nodes):
+    """Give organization mint more voters, and write blocks."""
+    world = deployed(layout)
+    mint, bank = world.network.organizations
+    name = world.network.platform.type
+    mint = mint.model_copy(update={name: getattr(mint, name).model_copy(update=nodes)})
+    world.network = world.network.model_copy(update={"organizations": (mint, bank)})
+    world.deploy(world.network).enforce()
+    world.height = 9
+    return world
+
+
+def restore_first_orderer(world, position):
+    (node,) = [node for node in world.select("old", "StatefulSet") if node.name.endswith("orderer1")]
+    world.forget("old", lambda ref: ref == node.ref)
+    (claim,) = [claim for claim in world.select("old", CLAIM) if "orderer1" in claim.name]
+    time = "2027-03-01T18:00:00Z"
+    positions = stored_positions.format_positions({"main": position}, time)
+    world.put("old", claim, annotations={RESTORED: time, stored_positions.ANNOTATION: positions})
+
+
+def name_consenters(count):
+    return tuple((f"key{number}", f"orderer{number}.mint-net.west.pay.test") for number in range(1, count + 1))
+
+
+@pytest.mark.parametrize(
+    ("consenters", "dangers"),
+    [(name_consenters(1), ["outdated-volume"]), (name_consenters(3), []), (None, ["former-quorum"])],
+    ids=["before", "after", "stored-by-0.9.0"],
+)
+def test_a_restored_orderer_must_be_from_after_the_change_of_consenters(consenters, dangers):
+    world = grow("all-orderers", orderers=3)
+    restore_first_orderer(world, ChainPosition(6, consenters=consenters))
+    assert [refusal.effect.code for refusal in world.propose(world.network).refusals] == dangers
+
+
+def test_an_outdated_orderer_is_refused_despite_consent_until_its_volume_is_empty():
+    world = grow("all-orderers", orderers=3)
+    restore_first_orderer(world, ChainPosition(6, consenters=name_consenters(1)))
+    error = world.propose(world.network, allowed=("older-volume",)).error
+    assert "-n mint-net delete pvc data-fabric-orderernode-orderer1-0" in error.remedy
+    world.forget("old", lambda ref: ref.kind == CLAIM and "orderer1" in ref.name)
+    assert world.propose(world.network).error is None
+
+
+def test_a_torn_log_is_refused_despite_consent():
+    world = grow("all-orderers", orderers=3)
+    position = ChainPosition(6, consenters=name_consenters(3))
+    restore_first_orderer(world, replace(position, tear=("0.wal", 64)))
+    (refusal,) = world.propose(world.network, allowed=("older-volume",)).refusals
+    assert refusal.effect.code == "torn-log"
+
+
+@pytest.mark.parametrize(("lost", "dangers"), [("validator-1", ["former-quorum"]), ("validator-2", [])])
+def test_only_the_founder_of_a_grown_chain_needs_consent_for_an_empty_volume(lost, dangers):
+    world = grow("only-validator", validators=4)
+    world.forget("old", lambda ref: ref.kind == CLAIM and lost in ref.name)
+    assert [refusal.effect.code for refusal in world.propose(world.network).refusals] == dangers
+
+
+@pytest.mark.parametrize(("is_later", "dangers"), [(False, ["former-quorum"]), (True, [])])
+def test_the_records_of_a_backup_show_whether_a_founder_has_seen_the_others_join(is_later, dangers):
+    world = grow("only-validator", validators=4)
+    world.height = 5
+    backups = world.back_up()
+    world.responding = ("east", "new")
+    world.restore_backups(backups)
+    if not is_later:  # the volumes come from another backup than the records
+        time = "1969-12-31T18:00:00Z"
+        for claim in world.select("new", CLAIM):
+            positions = stored_positions.format_positions({"": ChainPosition(3)}, time)
+            world.put("new", claim, annotations={RESTORED: time, stored_positions.ANNOTATION: positions})
+    world.height = 9
+    assert list_dangers(world) == dangers
+
+
+def test_a_founder_needs_no_consent_once_it_gets_the_chain_of_a_stopped_member():
+    world = grow("only-validator", validators=4)
+    world.forget("old", lambda ref: ref.kind in {CLAIM, "StatefulSet"} and "validator-1" in ref.name)
+    assert "--release member-bank-1 " in world.propose(world.network).error.remedy
+    world.scale("east", 0)
+    (claim,) = world.select("east", CLAIM)
+    token = stored_positions.read_idle_token(claim, world.select("east", "StatefulSet"))
+    positions = stored_positions.format_positions({"": ChainPosition(8)}, token)
+    world.put("east", claim, annotations={stored_positions.ANNOTATION: positions})
+    proposal = world.propose(world.network)
+    assert proposal.error is None
+    assert [transfer.source.name for transfer in check_voter_starts(proposal).transfers] == ["bank/member-bank-1"]

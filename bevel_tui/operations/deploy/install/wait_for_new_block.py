@@ -58,6 +58,7 @@ async def wait_for_new_block(ctx: RunContext, step: ReleaseStep, wait: LedgerWai
             if figures.block_age < ages.get(node_id, math.inf) - _POLL_SECONDS:
                 ages[node_id] = figures.block_age
                 progressed_at = loop.time()
+                ctx.work.report_progress()
             heights[node_id] = figures.height
         if await ctx.cancel.pause(_POLL_SECONDS):
             return Result("cancelled", "stopped while waiting for a new block")

@@ -1,4 +1,4 @@
-"""Plan the steps that bring back nodes without their data, as the verdicts of `newest_block` require.
+"""Plan the steps that bring back nodes without their data, as the verdicts of the rules in `recovery` require.
 
 A stage delays the step that lets a voter take part. That is the voter's own release, except for an empty orderer, which
 does nothing until a Job joins it to the channel.
@@ -103,7 +103,7 @@ def _plan_waits(proposal: Proposal, verdict: StartVerdict, stage: StartStage) ->
         if stage.list_blocked(voter):  # the verdict has a danger for this
             continue
         joins_first = tuple(copy.node.release for copy in starting if starting_ids[copy] == step.id)
-        waits[step.id] = LedgerWait(verdict, stage.awaited, joins_first)
+        waits[step.id] = LedgerWait(verdict, stage.awaited, joins_first, stage.needs_new_block)
     return waits
 
 
