@@ -96,6 +96,7 @@ def test_each_log_code_has_an_example_line() -> None:
         "FAB-RAFT",
         "FAB-COPIES",
         "FAB-FORK",
+        "FAB-JOIN",
         "VLT-TLS",
         "POD-IMG-ARCH",
         "CERT-UNKNOWN",

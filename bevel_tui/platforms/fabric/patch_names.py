@@ -35,6 +35,7 @@ SERVER_MSP = "fabric-server-msp"
 OPAQUE_PORTS = "fabric-opaque-ports"
 MSP_IDS = "fabric-msp-ids"
 CURRENT_ORDERER_CA = "fabric-current-orderer-ca"
+LATEST_JOIN_BLOCK = "fabric-latest-join-block"
 
 # patches for closed organizations
 CA_PASSWORDS = "fabric-ca-passwords"

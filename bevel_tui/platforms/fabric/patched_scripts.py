@@ -30,6 +30,11 @@ EVERY_ORDERER_LINE = (
 )
 
 
+def read_join_script() -> str:
+    """Return the script that joins an organization's orderers to a channel."""
+    return read_script(__file__, "join_orderers.sh").strip()
+
+
 def read_sequence_lines() -> list[str]:
     """Return the script lines that choose the sequence number.
 

@@ -17,8 +17,10 @@ expect:
   - east/supplychain-net/orderer4
   change:
     east/supplychain-net/allchannel:
+    - consenters
     - orderers
     east/supplychain-net/audit:
+    - consenters
     - orderers
   refuse:
     channel allchannel: channel/allchannel

@@ -10,4 +10,5 @@ expect:
   - east/supplychain-net/orderer5
   change:
     east/supplychain-net/allchannel:
+    - consenters
     - orderers

@@ -11,6 +11,11 @@ change:
     participants: [supplychain]
   platform.chaincodes: []
 expect:
+  change:
+    east/supplychain-net/allchannel:
+    - consenters
+    east/supplychain-net/audit:
+    - consenters
   remove:
   - west/carrier-net/peer0-allchannel
   - east/supplychain-net/audit-update-1

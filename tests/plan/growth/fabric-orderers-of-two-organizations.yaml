@@ -15,7 +15,13 @@ expect:
   - west/carrier-net/orderer-carrier-3
   - west/carrier-net/orderer-carrier-4
   change:
+    east/supplychain-net/allchannel:
+    - consenters
+    east/supplychain-net/audit:
+    - consenters
     west/carrier-net/allchannel:
+    - consenters
     - orderers
     west/carrier-net/audit:
+    - consenters
     - orderers

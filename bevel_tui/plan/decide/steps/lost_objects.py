@@ -77,18 +77,22 @@ def find_deleted(running: ObservedState, step: ReleaseStep) -> tuple[MountedObje
 
 
 def find_lost_results(proposal: Proposal, decisions: Mapping[str, Decision]) -> LostResults:
-    """Find completed Jobs whose results were lost because a volume was replaced.
+    """Find the completed Jobs of unchanged releases whose results were lost because a volume was replaced."""
+    steps = [step for step in _list_unchanged(proposal, decisions) if step.managed]
+    lost_jobs = pair_each(lambda step: list_lost_jobs(proposal.running, step), steps)
+    return LostResults({step.id: jobs for step, jobs in lost_jobs if jobs})
 
-    A result is lost if a volume that should hold it (`ReleaseStep.stores_in`) is missing, or newer than the Job.
-    """
-    steps = [step for step in _list_unchanged(proposal, decisions) if step.managed and step.stores_in]
-    jobs_to_repeat: dict[str, tuple[str, ...]] = {}
-    for step, completed in pair_each(lambda step: read_completion_times(proposal.running, step), steps):
-        claims = proposal.running.namespace(step.cluster, step.namespace).claims
-        created = [_find_newest_claim(claims, ref) for ref in step.stores_in]
-        if completed and any(not time or time > min(completed.values()) for time in created):
-            jobs_to_repeat[step.id] = tuple(completed)
-    return LostResults(jobs_to_repeat)
+
+def list_lost_jobs(running: ObservedState, step: ReleaseStep) -> tuple[str, ...]:
+    """Return a release's completed Jobs if a volume that should hold their results is missing, or newer than they are."""
+    if not step.stores_in:
+        return ()
+    completed = read_completion_times(running, step)
+    claims = running.namespace(step.cluster, step.namespace).claims
+    created = [_find_newest_claim(claims, ref) for ref in step.stores_in]
+    if completed and any(not time or time > min(completed.values()) for time in created):
+        return tuple(completed)
+    return ()
 
 
 def _list_unchanged(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:

@@ -14,6 +14,7 @@ from bevel_tui.plan.decide.repair_table import RERUN_GENESIS, RERUN_JOB, TABLE, 
 from bevel_tui.plan.decide.steps import foreign_releases
 from bevel_tui.plan.decide.steps.adopted_release_values import decide_adopted_release, keeps_values
 from bevel_tui.plan.decide.steps.installed_release import Comparison, compare_release
+from bevel_tui.plan.decide.steps.lost_objects import list_lost_jobs
 from bevel_tui.plan.decide.steps.manual_changes import changed_workload, is_in_manifest
 from bevel_tui.plan.decide.steps.object_actions import (
     decide_after_releases,
@@ -165,6 +166,9 @@ def _examine_unchanged(
         return "different", "a secret in its `env` has changed", False
     if compared.corrections and proposal.command.corrections:
         return "different", "this version of bevel-tui has corrections for it", False
+    # A rerun would repeat the installed Job, without its corrections.
+    if compared.uncorrected is not step and list_lost_jobs(proposal.running, step):
+        return "different", "its Job must run again because the volume that stored its result was lost", False
     return "same", "", ready
 
 

@@ -15,8 +15,8 @@ from bevel_tui.platforms.fabric.chart_facts import (
     prepend_peer_wait,
 )
 from bevel_tui.platforms.fabric.names import find_msp_id
-from bevel_tui.platforms.fabric.patch_names import EVERY_ORDERER, FOREIGN_ORDERERS, ONE_JOIN_JOB
-from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE
+from bevel_tui.platforms.fabric.patch_names import EVERY_ORDERER, FOREIGN_ORDERERS, LATEST_JOIN_BLOCK, ONE_JOIN_JOB
+from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE, read_join_script
 from bevel_tui.records.objects import JsonView, MutableObject
 from bevel_tui.records.pod_behaviour import ChartFile
 
@@ -29,12 +29,14 @@ _GET_ADMIN = "getAdminMspSecret admin-msp"
 def osnadmin(chart: FabricChart) -> list[MutableObject]:
     release = chart.release
     orderers = chart.value("orderers", ())
-    script = ["cat ./genesis/genesis.block.base64 | base64 -d > orderer.genesis.block"]
-    for orderer in orderers:
-        script += [f"ORDERER_NAME={orderer['name']}", f'ORDERER_URL="{orderer["adminAddress"]}"']
-        script.append('osnadmin channel join --channelID "${CHANNEL_NAME}" -o "${ORDERER_URL}"')
-    if EVERY_ORDERER in chart.patches:
-        script.append(EVERY_ORDERER_LINE)
+    variables = {"ADD_ORDERER": chart.text("orderer.addOrderer", "false")}
+    if LATEST_JOIN_BLOCK in chart.patches:
+        script = read_join_script().splitlines()
+        variables["ORDERERS"] = "".join(f"{orderer['name']}={orderer['adminAddress']} " for orderer in orderers)
+        variables["CONSENTERS"] = " ".join(chart.value("consenters", ()))
+        variables["CORE_PEER_LOCALMSPID"] = chart.text("orderer.localMspId")
+    else:
+        script = _build_creation_script(chart)
     init_script = ["getOrdererMspSecret users admin-msp"]
     for orderer in orderers:
         init_script += [
@@ -47,7 +49,7 @@ def osnadmin(chart: FabricChart) -> list[MutableObject]:
         "createchannel",
         chart.tools_image,
         script=script,
-        env={"ADD_ORDERER": chart.text("orderer.addOrderer", "false")},
+        env=variables,
         env_from=f"{release}-osnadmin-config",
         mounts={"certificates": CRYPTO, "genesis": folder},
     )
@@ -60,6 +62,17 @@ def osnadmin(chart: FabricChart) -> list[MutableObject]:
         chart.build_config_map(f"{release}-osnadmin-config", settings),
         chart.build_job(f"channel-create-{release}", template),
     ]
+
+
+def _build_creation_script(chart: FabricChart) -> list[str]:
+    """Return Bevel's script, which joins every orderer from block 0."""
+    script = ["cat ./genesis/genesis.block.base64 | base64 -d > orderer.genesis.block"]
+    for orderer in chart.value("orderers", ()):
+        script += [f"ORDERER_NAME={orderer['name']}", f'ORDERER_URL="{orderer["adminAddress"]}"']
+        script.append('osnadmin channel join --channelID "${CHANNEL_NAME}" -o "${ORDERER_URL}"')
+    if EVERY_ORDERER in chart.patches:
+        script.append(EVERY_ORDERER_LINE)
+    return script
 
 
 def join(chart: FabricChart) -> list[MutableObject]:

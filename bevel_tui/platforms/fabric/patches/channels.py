@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import textwrap
 
 from bevel_tui.platforms.fabric import patch_names, patched_scripts
 from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, PEER_WAIT_LINE
@@ -15,6 +16,14 @@ _ANCHOR_JOB = re.compile(
     r"^(?P<condition>\{\{- if .*\n)(?s:.*)^ {6}containers:\n(?P<container> {6}- name: anchorpeer\n(?s:.*))",
     re.MULTILINE,
 )
+_JOIN_VARIABLES = """\
+        - name: ORDERERS
+          value: "{{ range .Values.orderers }}{{ .name }}={{ .adminAddress }} {{ end }}"
+        - name: CONSENTERS
+          value: {{ .Values.consenters | default list | join " " | quote }}
+        - name: CORE_PEER_LOCALMSPID
+          value: {{ .Values.orderer.localMspId | quote }}
+"""
 _ENDS_WITH_CONTAINERS = re.compile(r"\n {6}containers:(?:\n(?: {6}[- ].*| *))+\Z")
 
 
@@ -66,6 +75,22 @@ def every_orderer(tree: Tree) -> Tree:
         tree,
         ("a query for an orderer's channels", r"^( +)CHANNEL_LIST_QUERY_RESPONSE=.*\n", rf"\1{waiting}\n\g<0>", 1),
         ("the end of the channel creation script", script_end, rf"\1\2\1{checking}\n\3\4  {ending}\n\4\5", 1),
+    )
+
+
+@define_patch(patch_names.LATEST_JOIN_BLOCK, "fabric-osnadmin-channel-create", after=(patch_names.EVERY_ORDERER,))
+def latest_join_block(tree: Tree) -> Tree:
+    """Replace the script of the channel creation Job with one that joins from the latest configuration block.
+
+    The unpatched script joins from block 0. With ``addOrderer``, it asks only one orderer, needs a leader, and trusts
+    only its own organization. [fabric-osnadmin-channel-create/templates/osn_create_channel.yaml]
+    """
+    script = textwrap.indent(patched_scripts.read_join_script(), " " * 10).replace("\\", r"\\")
+    return replace_in_templates(
+        tree,
+        r"^( +- name: ADD_ORDERER\n.*\n)( +command: .*\n +args:\n +- \|-\n)(?s:.*?)^( +workingDir: )",
+        rf"\1{_JOIN_VARIABLES}\2{script}\n\3",
+        what="the channel creation script",
     )
 
 

@@ -11,6 +11,7 @@ from bevel_tui.platforms.fabric.msp import SECRET_PARTS
 from bevel_tui.platforms.fabric.names import CONSORTIUM, channels
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import Channel
+from bevel_tui.platforms.fabric.steps.orderer_joins import prefer_latest_block
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
@@ -154,7 +155,8 @@ class ChannelPlanner(FabricView):
                 "orderer": {"addOrderer": False},
             }
             stores = self.orderer_sets(organization)
-            planned.append(self.release(organization, release, values, (needs,), stores_in=stores))
+            step = self.release(organization, release, values, (needs,), stores_in=stores)
+            planned.append(prefer_latest_block(step, organization))
         return planned
 
     def copied(self, what: str, name: str, target: Organization, genesis: ReleaseStep) -> HandoffStep:

@@ -20,7 +20,8 @@ from bevel_tui.platforms.fabric.channel_members import list_orderers, owner_of
 from bevel_tui.platforms.fabric.history import get_channel_history
 from bevel_tui.platforms.fabric.names import channels, fabric_roles
 from bevel_tui.platforms.fabric.steps import channel_updates, planner
-from bevel_tui.platforms.fabric.steps.release_builder import revise_step
+from bevel_tui.platforms.fabric.steps.orderer_joins import require_latest_block
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView, revise_step
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
 
@@ -54,6 +55,8 @@ def _adapt_step(
     """
     if step.id == genesis.id:
         return _restore_original_genesis(genesis, later, recorded_state)
+    if isinstance(step, ReleaseStep):
+        step = require_latest_block(step, FabricView(network), get_channel_history(recorded_state))
     channel = _find_step_channel(step, later)
     if channel is not None:
         genesis_id = release_id(genesis.cluster, str(genesis.namespace), f"genesis-{channel}")

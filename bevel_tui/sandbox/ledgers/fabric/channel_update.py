@@ -84,7 +84,7 @@ def _make_change(context: PodContext, member: str, orderer: str, received: dict[
         certificate = context.files.get("/certificate/servercrt", b"")
         if b"BEGIN CERTIFICATE" not in certificate:
             raise context.fail("sh: can't open /certificate/servercrt: no such file", 2)
-        return {"certificate": context.world.ledger(Ledgers).store_consenter_certificate(certificate)}
+        return {"certificate": context.world.ledger(Ledgers).store_certificate(certificate)}
     file = f"/definition/{context.env.get('DEFINITION', '')}"
     try:
         defined = json.loads(context.files.get(file, b""))

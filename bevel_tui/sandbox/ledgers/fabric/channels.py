@@ -15,6 +15,7 @@ from bevel_tui.platforms.fabric.chart_facts import PEER_WAIT_LINE
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.private_data import copy_for_join
 from bevel_tui.sandbox.ledgers.fabric.replication import synchronize
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext, find_file
@@ -87,7 +88,7 @@ async def join(context: PodContext) -> None:
         context.log("Peer has already joined the channel")
         return
     channel.peers.add(peer)
-    context.world.ledger(Ledgers).get_copies(peer)[name] = channel.head
+    context.world.ledger(Ledgers).get_copies(peer)[name] = copy_for_join(channel)
     context.log("Successfully submitted proposal to join channel")
 
 

@@ -123,7 +123,7 @@ async def _read_member(context: PodContext, name: str) -> dict[str, Any]:
             )
     return {
         "ca": hash_text(data["cacerts"]),
-        "authority": digest(data["cacerts"]),
+        "authority": context.world.ledger(Ledgers).store_certificate(data["cacerts"]),
         "admin": digest(data["admincerts"]),
         "orderers": {},
         "config": "",
@@ -163,14 +163,14 @@ async def _read_orderer_digest(context: PodContext, orderer: str, owner: str) ->
         secret = await context.read("Secret", f"{orderer}-tls")
         if secret is None:
             raise context.fail(_ABSENT)
-        return context.world.ledger(Ledgers).store_consenter_certificate(secret.get("servercrt", b""))
+        return context.world.ledger(Ledgers).store_certificate(secret.get("servercrt", b""))
     folder = f"${{OUTPUT_PATH_PEER}}/{owner}/orderers/{orderer}/tls"
     if f"> {folder}/server.crt" in context.args and f"mkdir -p {folder}" not in context.args:
         # This reproduces a chart bug: the directory is not created for other organizations' orderers.
         path = folder.replace("${OUTPUT_PATH_PEER}", "/templates/crypto-config/organizations")
         raise context.fail(f"bash: line 1: {path}/server.crt: No such file or directory")
     certificate = _decode_secret(context, f"{orderer}-orderer-tls.json", handoff_file).get("servercrt", b"")
-    return context.world.ledger(Ledgers).store_consenter_certificate(certificate)
+    return context.world.ledger(Ledgers).store_certificate(certificate)
 
 
 def _read_profiles(context: PodContext) -> dict[str, object]:

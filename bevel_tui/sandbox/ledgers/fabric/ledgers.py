@@ -258,7 +258,7 @@ class Ledgers:
         """Return the channels in a node's volume. Changing the result changes the volume."""
         return self.volumes[node].copies if node in self.volumes else {}
 
-    def store_consenter_certificate(self, pem: bytes) -> str:
-        """Store a consenter's certificate and return the digest that identifies it in channel configurations."""
+    def store_certificate(self, pem: bytes) -> str:
+        """Store a consenter's or a CA's certificate, and return the digest that identifies it in channel configurations."""
         self.certificates[digest(pem)] = pem
         return digest(pem)

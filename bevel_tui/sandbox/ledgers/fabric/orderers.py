@@ -2,14 +2,20 @@
 
 If an orderer restarts with an empty or restored volume, the leader still expects it to have the blocks that it had
 before. The orderer then crashes on every start until a new leader is elected or the leader restarts.
+
+An orderer that joins from block 0 starts Raft with that block's consenters and rejects all others [hyperledger/fabric:
+orderer/common/multichannel/registrar.go, JoinChannel]. One that joins from a later block downloads the chain first.
 """
 
 from __future__ import annotations
 
+import hashlib
 import re
+from dataclasses import replace
 
 from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE
 from bevel_tui.sandbox.ledgers.fabric import blocks, replication
+from bevel_tui.sandbox.ledgers.fabric.join_blocks import fetch_join_block, list_founders
 from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.ledgers.fabric.volumes import get_certificate_digest, mount_volume
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext, find_file
@@ -17,31 +23,46 @@ from bevel_tui.sandbox.workloads.shared_state import World
 
 
 async def create(context: PodContext) -> None:
-    """Simulate createchannel in Fabric 2.5, which sends the genesis block to each orderer's in-cluster admin port.
+    """Simulate createchannel in Fabric 2.5, which sends a configuration block to each orderer's in-cluster admin port.
 
-    Like the real script, this continues if an individual orderer fails to join. In that case, the patched script fails
-    at the end, whereas Bevel's script succeeds.
+    Like the real script, this continues if an individual orderer fails to join. In that case, the patched scripts fail
+    at the end, whereas Bevel's script succeeds. Only the script with ORDERERS looks for a block other than block 0.
     """
     name = context.env.get("CHANNEL_NAME", "")
     block = _read_block(context, name)
     if await context.read("Secret", "admin-msp") is None:
         raise context.fail("osnadmin: error: admin-msp: secret not found")
-    pairs = re.findall(r'ORDERER_NAME=(\S+)[\s\S]*?ORDERER_URL="([^"]*)"', context.args)
-    orderers = list(dict.fromkeys((n, url) for n, url in pairs if "$" not in n))
-    if not orderers:
+    addresses = _list_admin_addresses(context)
+    if not addresses:
         raise context.fail("osnadmin: error: no orderers are listed")
-    failed_orderers = []
-    for orderer, url in orderers:
+    digests = {}
+    for orderer, url in addresses.items():
         try:
-            await _join_channel(context, name, block, orderer, url)
+            digests[orderer] = await _connect_admin(context, name, orderer, url)
         except ContainerFailed as error:
             context.log(error.message)
-            failed_orderers.append(orderer)
-    if failed_orderers and EVERY_ORDERER_LINE in context.args:
-        raise context.fail(f"Error: these orderers are not in channel {name}: {' '.join(failed_orderers)}")
+    channel = context.world.ledger(Ledgers).channels.get(name)
+    members = [one for one in digests.values() if channel and (one in channel.orderers or one in channel.outsiders)]
+    asks_first = "ORDERERS" in context.env
+    chain = None
+    if asks_first and len(members) < len(digests):
+        chain = await fetch_join_block(context, block, members)
+    for orderer, orderer_digest in digests.items():
+        _join_channel(context, block, chain, orderer_digest, addresses[orderer])
+    absent = [orderer for orderer in addresses if orderer not in digests]
+    if absent and (asks_first or EVERY_ORDERER_LINE in context.args):
+        raise context.fail(f"Error: these orderers are not in channel {name}: {' '.join(absent)}")
 
 
-async def _join_channel(context: PodContext, name: str, block: dict[str, object], orderer: str, url: str) -> None:
+def _list_admin_addresses(context: PodContext) -> dict[str, str]:
+    if "ORDERERS" in context.env:
+        return dict(re.findall(r"(\S+)=(\S+)", context.env["ORDERERS"]))
+    pairs = re.findall(r'ORDERER_NAME=(\S+)[\s\S]*?ORDERER_URL="([^"]*)"', context.args)
+    return {orderer: url for orderer, url in pairs if "$" not in orderer}
+
+
+async def _connect_admin(context: PodContext, name: str, orderer: str, url: str) -> str:
+    """Connect to an orderer's admin port, and return the digest of its certificate."""
     for part in ("msp", "tls"):
         if await context.read("Secret", f"{orderer}-{part}") is None:
             raise context.fail(
@@ -50,34 +71,72 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, object]
             )
     trust = await context.read_value("Secret", f"{orderer}-tls", "cacrt")
     error_prefix = f'osnadmin: error: Get "https://{url}/participation/v1/channels/{name}"'
-    orderer_digest = digest(await context.connect(url, trust, error_prefix, 7055))
-    ledgers = context.world.ledger(Ledgers)
-    channels = ledgers.channels
-    channel = channels.get(name)
-    if channel is None or channel.block != block:
-        channel = channels[name] = _create_channel(ledgers, block, channel)
-    if orderer_digest in channel.orderers or orderer_digest in channel.outsiders:
+    return digest(await context.connect(url, trust, error_prefix, 7055))
+
+
+def _join_channel(
+    context: PodContext, block: dict[str, object], chain: ChannelCopy | None, orderer: str, url: str
+) -> None:
+    """Join an orderer with the last block of `chain`, or with the genesis `block` if there is no chain."""
+    world = context.world
+    ledgers = world.ledger(Ledgers)
+    name = str(block["channel"])
+    channel = ledgers.channels.get(name)
+    if channel is None or channel.block != block or (not channel.orderers and _has_changed_consenters(channel)):
+        channel = ledgers.channels[name] = _create_channel(ledgers, block, channel)
+    if orderer in channel.orderers or orderer in channel.outsiders:
         context.log(f"Channel {name}, is already created for url: {url}")
         return
     context.log("Creating channel.....")
-    leadership = find_leadership(context.world, channel)
-    if leadership is None and orderer_digest in channel.progress:
-        channel.emptied.add(orderer_digest)
+    context.log(f'Status: 201\n{{"name": "{name}", "status": "active", "consensusRelation": "consenter"}}')
+    leadership = find_leadership(world, channel)
+    if chain is not None and chain.blocks:
+        # Its Raft log has no membership yet, so it cannot campaign.
+        channel.replaced.discard(orderer)
+    elif _is_stranded(channel, orderer):
+        _start_apart(ledgers, channel, orderer)
+        return
+    elif leadership is None and orderer in channel.progress:
+        channel.emptied.add(orderer)
         if 2 * len(channel.emptied) > len(channel.consenters):
             emptied = channel.emptied
-            channel = channels[name] = _create_channel(ledgers, block, channel)
+            channel = ledgers.channels[name] = _create_channel(ledgers, block, channel)
             channel.orderers |= emptied
             channel.outsiders = {node: height for node, height in channel.outsiders.items() if node not in emptied}
-    channel.orderers.add(orderer_digest)
-    ledgers.get_copies(orderer_digest)[name] = ChannelCopy(channel.genesis)
-    context.log(f'Status: 201\n{{"name": "{name}", "status": "active", "consensusRelation": "consenter"}}')
-    if leadership is not None and channel.progress.get(orderer_digest) == leadership:
-        channel.returned.add(orderer_digest)
-        node = blocks.running_nodes(context.world, blocks.ORDERER_PORT).get(orderer_digest)
+    channel.orderers.add(orderer)
+    ledgers.get_copies(orderer)[name] = chain or ChannelCopy(channel.genesis)
+    if leadership is not None and channel.progress.get(orderer) == leadership:
+        channel.returned.add(orderer)
+        node = blocks.running_nodes(world, blocks.ORDERER_PORT).get(orderer)
         if node is not None:
-            node.crash(context.world, blocks.ORDERER_PORT, *_format_panic(channel))
-    record_raft_progress(context.world, channel)
-    replication.synchronize(context.world, channel)
+            node.crash(world, blocks.ORDERER_PORT, *_format_panic(channel))
+    record_raft_progress(world, channel)
+    replication.synchronize(world, channel)
+
+
+def _has_changed_consenters(channel: SimulatedChannel) -> bool:
+    return channel.consenters.keys() != list_founders(channel.block).keys()
+
+
+def _is_stranded(channel: SimulatedChannel, orderer: str) -> bool:
+    """Return whether block 0 lists an orderer, but none of the consenters that could send it the later blocks."""
+    founders = set(list_founders(channel.block).values())
+    sources = founders & channel.orderers & set(channel.consenters.values())
+    return _has_changed_consenters(channel) and orderer in founders and not sources
+
+
+def _start_apart(ledgers: Ledgers, channel: SimulatedChannel, orderer: str) -> None:
+    """Start Raft with block 0's consenters. A majority of them writes a second ledger, and a minority waits forever."""
+    founders = set(list_founders(channel.block).values())
+    apart = founders & {orderer, *channel.outsiders}
+    copy = ChannelCopy(channel.genesis)
+    if 2 * len(apart) > len(founders):
+        data = hashlib.sha256(b"a transaction of the second ledger").digest()
+        first = replace(channel.blocks[0], data=data)
+        copy = ChannelCopy(channel.genesis, (first,))
+    for node in apart:
+        channel.outsiders[node] = copy.height
+        ledgers.get_copies(node)[channel.name] = copy
 
 
 def _create_channel(ledgers: Ledgers, block: dict[str, object], previous: SimulatedChannel | None) -> SimulatedChannel:

@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
-from bevel_tui.sandbox.ledgers.fabric import blocks
+from bevel_tui.sandbox.ledgers.fabric import blocks, private_data, slow_nodes
 from bevel_tui.sandbox.ledgers.fabric.blocks import RunningNode
 from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, Ledgers, SimulatedChannel, WrittenBlock
 from bevel_tui.sandbox.workloads.connections import are_separated
@@ -138,7 +138,8 @@ def _deliver(world: World, channel: SimulatedChannel, orderers: Mapping[str, Run
                 offers.append(copy)
         for offer in offers:
             if offer.contains(_get_copy(world, channel, peer)):
-                _set_copy(world, channel, peer, offer)
+                downloaded = slow_nodes.limit_offer(world, channel, peer, offer)
+                _set_copy(world, channel, peer, private_data.receive_blocks(world, channel, peer, downloaded))
         own = _get_copy(world, channel, peer)
         if not channel.head.contains(own) and (panic := find_peer_panic(world, channel, peer, node)):
             node.crash(world, blocks.PEER_PORT, panic)

@@ -1,0 +1,61 @@
+"""Make the Job that joins orderers to a channel use the channel's latest configuration block (see join_orderers.sh).
+
+Both changes are corrections, so the finished Job of an earlier version does not run again for them. Its release is
+upgraded as soon as an orderer has lost its volume.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from bevel_tui.platforms.fabric.channel_members import owner_of
+from bevel_tui.platforms.fabric.history import ChannelHistory
+from bevel_tui.platforms.fabric.patch_names import LATEST_JOIN_BLOCK
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
+from bevel_tui.records.corrections import Correction, mark_correction
+from bevel_tui.records.network import Organization
+from bevel_tui.records.steps import ReleaseStep
+
+_LATEST_BLOCK = Correction("fabric-join-block", "Orderers join a channel from block 0, which may be out of date.")
+_CHANGED_CONSENTERS = Correction(
+    "fabric-changed-consenters", "An orderer that joins from block 0 can start a second ledger."
+)
+
+
+def prefer_latest_block(step: ReleaseStep, organization: Organization) -> ReleaseStep:
+    """Make a channel's Job ask block 0's consenters for a later configuration block, as the organization's admin."""
+    if organization.state == "existing":
+        return step
+    values = {"orderer": {**step.values["orderer"], "localMspId": msp_id(organization)}}
+    return _correct(step, _LATEST_BLOCK, values, LATEST_JOIN_BLOCK)
+
+
+def require_latest_block(step: ReleaseStep, view: FabricView, history: ChannelHistory) -> ReleaseStep:
+    """If a channel's consenters have changed, make its Job ask all of them, and fail if none sends a block.
+
+    Removed orderers are asked too, because a run joins orderers before it removes any. Organizations that have left
+    the network are no longer trusted to supply the block.
+    """
+    channel = step.release
+    if LATEST_JOIN_BLOCK not in step.patches or not history.has_changed_consenters(channel):
+        return step
+    updates = [update for update in history.updates if update.channel == channel and update.orderer]
+    orderers = {*history.consenters[channel], *(f"{update.organization}/{update.orderer}" for update in updates)}
+    addresses = []
+    for organization in view.network.organizations:
+        for orderer in sorted(orderers):
+            if owner_of(orderer) == organization.name:
+                addresses.append(view.address(organization, orderer.partition("/")[2], 7050))
+    return _correct(step, _CHANGED_CONSENTERS, {"consenters": addresses})
+
+
+def _correct(step: ReleaseStep, correction: Correction, values: Mapping[str, object], *patches: str) -> ReleaseStep:
+    """Add values and patches to a release. Its earlier forms may have been installed with or without them."""
+    forms = [
+        replace(form, values={**form.values, **values}, patches=(*form.patches, *patches)) for form in step.earlier
+    ]
+    corrected = replace(
+        step, values={**step.values, **values}, patches=(*step.patches, *patches), earlier=(*forms, *step.earlier)
+    )
+    return mark_correction(correction, step, corrected)
