@@ -1,5 +1,6 @@
 """Backups and restores over connections that lose data, and restores of the cut archives that 0.9.0 could write."""
 
+import asyncio
 import copy
 import hashlib
 import re
@@ -12,9 +13,10 @@ import pytest
 from bevel_tui import api
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject, Workload
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from tests.sequences.backup_stories import back_up, cut_streams, play, restore, succeed
 from tests.sequences.operator import PRESET, SPARE
-from tests.sequences.test_busy_backups import lose_east
+from tests.sequences.test_busy_backups import lose_east, read_heights
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -41,6 +43,22 @@ def cut_archive(operator, folder, organization, claim):
     return file
 
 
+def break_link_during_copy(server, seconds):
+    """Break the first archive's connection, and refuse all requests for some time."""
+
+    def refuse(request):
+        raise ApiRefusal(503, "the link is down")
+
+    def break_link(command):
+        if "tar" not in command:
+            return None
+        server.faults.append(refuse)
+        asyncio.get_running_loop().call_later(seconds, server.faults.remove, refuse)
+        return "break"
+
+    server.stream_fault = break_link
+
+
 async def copy_over_a_bad_link(operator):
     document = copy.deepcopy(operator.preset)
     selector = {"kubernetes.io/os": "linux"}
@@ -52,6 +70,11 @@ async def copy_over_a_bad_link(operator):
         failed = await operator.run(f"bevel-tui backup {PRESET} --folder failed {options}")
     assert failed.code == 1, failed.output
     assert not [path for path in Path("failed").iterdir() if ".tar.gz" in path.name]
+    assert all(Workload(node).replicas for node in operator.objects("east", "StatefulSet"))
+
+    break_link_during_copy(operator.servers["east"], 40)
+    failed = await operator.run(f"bevel-tui backup {PRESET} --folder failed {options}")
+    assert failed.code == 3, failed.output
     assert all(Workload(node).replicas for node in operator.objects("east", "StatefulSet"))
 
     with cut_streams(operator.servers["east"], {"tar": ["break", "lose-end"]}):
@@ -71,6 +94,48 @@ async def copy_over_a_bad_link(operator):
 
 def test_cut_copies_are_repeated_or_fail_the_command():
     play("besu", 1, copy_over_a_bad_link)
+
+
+def pad_database(operator, node, size):
+    """Add a file to the database in a node's restored volume, and return the volume's name."""
+    volumes = operator.servers[SPARE].volumes
+    claims = map(KubeObject, operator.objects(SPARE, "PersistentVolumeClaim"))
+    (volume,) = (claim.spec.text("volumeName") for claim in claims if node in claim.name)
+    files = volumes.get_static_files(volume)
+    log = next(path for path in files if path.endswith(".log"))
+    files[str(Path(log).with_name(f"{node}.sst"))] = bytes(size)
+    return volume
+
+
+async def transfer_into_a_small_volume(operator):
+    await succeed(operator.deploy())
+    await back_up(operator, "nightly")
+    await operator.wait(120)
+    await back_up(operator, "later", "--as beta")
+    await lose_east(operator)
+    await restore(operator, "nightly", "alpha")
+    await restore(operator, "later", "beta")
+    heights = read_heights(operator, "validator")
+    target = pad_database(operator, "validator", 400_000)
+    pad_database(operator, "member-beta", 600_000)
+    volumes = operator.servers[SPARE].volumes
+
+    volumes.capacity = 500_000
+    failed = await operator.deploy()
+    assert failed.code == 1 and "edit pvc" in failed.output, failed.output
+    assert read_heights(operator, "validator") == heights
+    assert any(path.endswith("validator.sst") for path in volumes.read_files(target))
+
+    volumes.capacity = 900_000
+    with cut_streams(operator.servers[SPARE], {"unpack": ["break"] * 4}):
+        assert (await operator.deploy()).code == 1
+    assert read_heights(operator, "validator") == [0]
+    await succeed(operator.deploy())
+
+
+@pytest.mark.repeated
+def test_old_blocks_are_only_deleted_first_if_that_makes_room_for_the_new_ones():
+    play("besu", 1, transfer_into_a_small_volume)
 
 
 async def restore_cut_archives(operator):

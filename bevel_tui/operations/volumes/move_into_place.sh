@@ -5,9 +5,9 @@ staging=$1
 shift
 volume=${staging%/*}
 if [ "$#" = 0 ]; then
-  if [ "$(id -u)" = 0 ]; then # only root can change the volume's top directory
-    chown "$(stat -c %u:%g "$staging")" "$volume"
-    chmod "$(stat -c %a "$staging")" "$volume"
+  if [ "$(id -u)" = 0 ]; then # only root can change the volume's top directory, and not on every file system
+    chown "$(stat -c %u:%g "$staging")" "$volume" || true
+    chmod "$(stat -c %a "$staging")" "$volume" || true
   fi
   for entry in "$staging"/* "$staging"/.[!.]* "$staging"/..?*; do
     if [ -e "$entry" ] || [ -L "$entry" ]; then set -- "$@" "${entry##*/}"; fi

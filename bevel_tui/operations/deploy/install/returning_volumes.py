@@ -20,6 +20,9 @@ async def prepare_returning_volumes(ctx: RunContext) -> None:
     if returning.transfers:
         await ctx.cancel.unless_stopped(_transfer_chains(ctx))  # a transfer can be interrupted at any point
         if ctx.cancel.stopping.is_set():
+            ctx.emit(
+                Notice(level="warning", text="Blocks were still being copied. The next deployment copies them again.")
+            )
             raise asyncio.CancelledError
     if returning.waits:
         await _annotate_claims(ctx, {CATCHING_UP: "true"})
