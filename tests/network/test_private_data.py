@@ -10,9 +10,9 @@ from bevel_tui.network.fatal_losses import describe_cluster_losses, describe_wea
 from bevel_tui.network.load import parse
 from bevel_tui.network.open_items import list_open_items
 from bevel_tui.network.services import list_private_stores
+from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.completeness import describe_gaps
 from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
-from tests.operations.backup.test_completeness import backup_of
 
 EITHER = "OR('makerMSP.peer','carrierMSP.peer')"
 CLUSTERS = {"maker": "east", "carrier": "west", "bank": "north"}
@@ -76,7 +76,10 @@ def test_a_backup_names_a_collection_unless_it_has_one_of_its_holders(saved, is_
     sentence = (
         f"The backup of maker does not contain {TITLE}, which no peer other than maker/peer0 and maker/peer1 stores."
     )
-    assert (sentence in describe_gaps(network, backup_of(network, "maker", volumes=saved))) == is_named
+    volumes = tuple(SavedVolume(release=release, claim={}) for release in saved)
+    place = {"cluster": "east", "context": "east", "taken": "2027-03-01T00:00:00Z"}
+    backup = Backup(network="trade", organization="maker", objects=(), volumes=volumes, **place)
+    assert (sentence in describe_gaps(network, backup)) == is_named
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,195 @@
+"""A peer that holds private data comes back without its newest blocks."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+import yaml
+
+from bevel_tui import api
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.network.load import parse
+from bevel_tui.platforms.fabric.ledger.private_blocks import WAIT_VARIABLE
+from bevel_tui.sandbox.ledgers.common.log_formats import format_fabric_line
+from bevel_tui.sandbox.ledgers.fabric.blocks import PEER_PORT, running_nodes
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.ledgers.fabric.replication import read_copy
+from tests.deployed import with_deployed_copy
+from tests.faults.disaster import Disaster
+from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
+
+pytestmark = pytest.mark.timeout(400)
+
+PRESET = Path(__file__).with_name("private_data.yaml")
+REWRITE = "The transactions remain valid, but their private values must be written again."
+
+
+class PrivateScene(Disaster):
+    @property
+    def channel(self):
+        return self.world.ledger(Ledgers).channels["orders"]
+
+    def write(self, collection, count):
+        """Write to a collection as its running members would, and describe the blocks."""
+        first = self.channel.height
+        recipients = [peer.pod["metadata"]["uid"] for peer in running_nodes(self.world, PEER_PORT).values()]
+        write_blocks(self.world, count, private=[f"bread/{collection}"], recipients=recipients)
+        return f"{count} transactions (blocks {first} to {first + count - 1})"
+
+    def find_peer(self, organization):
+        """Return the key and the pod UID of an organization's first peer."""
+        for key, peer in running_nodes(self.world, PEER_PORT).items():
+            if peer.pod["metadata"]["namespace"] == f"{organization}-net":
+                return key, peer.pod["metadata"]["uid"]
+        raise AssertionError(f"no peer of {organization} is running")
+
+    def read_wait(self):
+        """Return the setting with which mill's peer started."""
+        return self.world.ledger(Ledgers).settings[self.find_peer("mill")[1]].get(WAIT_VARIABLE)
+
+    def read_height(self):
+        return read_copy(self.world, self.channel, self.find_peer("mill")[0]).height
+
+    def find_volume(self):
+        return next(node for node in find_nodes(self.world, "peernode") if node.namespace == "mill-net")
+
+    async def lose_volume(self):
+        peer = self.find_volume()
+        await scale(self.world, [peer], 0)
+        await self.delete_claims(peer)
+        await scale(self.world, [peer], 1)
+
+    async def recover(self, **options):
+        return await super().recover(timeout=1000.0, **options)
+
+
+def list_notices(events, *codes):
+    return [event.text for event in events if event.type == "notice" and event.code in codes]
+
+
+@with_deployed_copy(str(PRESET))
+async def test_a_simulated_peer_waits_a_minute_for_data_that_nobody_has(deployed, tmp_path):
+    scene = PrivateScene(deployed, tmp_path)
+    peer = scene.find_volume()
+    archive = peer.save()
+    scene.write("prices", 5)
+    first_lost = scene.channel.height
+    scene.write("costs", 5)
+    await restart_from(scene.world, [peer], [archive])
+    before = scene.read_height()
+    await scene.world.clock.sleep(60)
+    assert first_lost <= before == scene.read_height() - 1 < scene.channel.height - 2
+
+
+@with_deployed_copy(str(PRESET))
+async def test_diagnose_names_a_peer_that_waits_for_private_data(deployed, tmp_path):
+    scene = PrivateScene(deployed, tmp_path)
+    peer = scene.find_volume()
+    archive = peer.save()
+    scene.write("costs", 30)
+    await restart_from(scene.world, [peer], [archive])
+    # The sandbox's clock runs so fast that the peer would get past a block during the snapshot.
+    settings = scene.world.ledger(Ledgers).settings
+    uid = scene.find_peer("mill")[1]
+    settings[uid] = {**settings[uid], WAIT_VARIABLE: "1h"}
+    message = "Failed fetching private data from remote peers for dig2src:[map[]], err: Empty membership channel=orders"
+    line = format_fabric_line(1, "gossip.privdata", "populateFromRemotePeers", message).replace("INFO", "WARN")
+    scene.servers["east"].logs.append(peer.namespace, f"{peer.name}-0", "peer0", line)
+
+    snapshot = await api.snapshot([scene.network], kubeconfig=scene.kubeconfig, probe=True)
+
+    assert (
+        diagnose(snapshot)
+        .roots[0]
+        .cause.startswith(
+            f"Node mill/peer0 is at block {scene.read_height() - 1} of {scene.channel.height - 1} on channel orders, because "
+            "it waits at each block for private data that it cannot get from any other peer."
+        )
+    )
+
+
+@with_deployed_copy(str(PRESET))
+async def test_a_restored_peer_fetches_shared_data_from_behind_lost_data_and_names_the_loss(deployed, tmp_path):
+    scene = PrivateScene(deployed, tmp_path)
+    scene.write("costs", 3)
+    last_saved = scene.channel.height - 1
+    nightly = await scene.back_up("nightly", "east")
+    scene.write("prices", 5)
+    lost = scene.write("costs", 60)
+    survivor = scene.find_peer("bakery")
+    await scene.lose("east")
+    await scene.restore(*nightly["east"])
+
+    events = await scene.recover()
+
+    costs = "collection costs of chaincode bread on channel orders"
+    assert list_notices(events, "private-data-at-stake")[0] == (
+        f"any data written to {costs} after block {last_saved} is lost, because no peer other than mill/peer0 stored it"
+    )
+    assert list_notices(events, "private-data-lost", "private-data-pending", "catch-up-unfinished") == [
+        f"No peer has the private data of {lost} in {costs}. {REWRITE}"
+    ]
+    assert (scene.read_wait(), scene.read_height()) == (None, scene.channel.height)
+    peers = [scene.find_peer("mill"), survivor]
+    assert not [event for event in await scene.recover() if event.type == "notice" and event.level == "warning"]
+    assert [scene.find_peer("mill"), scene.find_peer("bakery")] == peers
+
+
+@with_deployed_copy(str(PRESET))
+async def test_the_next_deployment_finishes_an_interrupted_catch_up(deployed, tmp_path):
+    scene = PrivateScene(deployed, tmp_path)
+    scene.write("prices", 3)
+    lost = scene.write("_implicit_org_millMSP", 20)
+    await scene.lose_volume()
+    cancel = Cancellation()
+
+    def stop_after_the_join(event):
+        if event.type == "step-finished" and event.step.endswith("mill-net/peer0-orders"):
+            cancel.stopping.set()
+
+    assert (await scene.deploy(when=stop_after_the_join, cancel=cancel))[-1].exit_code != 0
+    assert scene.read_wait() == "0s"
+    events = await scene.recover()
+
+    assert list_notices(events, "private-data-lost", "manual-change-stays") == [
+        f"No peer has the private data of {lost} in the implicit collection of mill on channel orders. {REWRITE}"
+    ]
+    assert scene.read_wait() is None
+
+
+@pytest.mark.repeated
+@with_deployed_copy(str(PRESET))
+async def test_a_new_peer_gets_all_data_from_its_sibling(deployed, tmp_path):
+    scene = PrivateScene(deployed, tmp_path)
+    scene.write("costs", 20)
+    sibling = scene.find_peer("mill")
+    document = yaml.safe_load(PRESET.read_text())
+    document["organizations"][1]["fabric"]["peers"] = 2
+    scene.network = parse(yaml.safe_dump(document))
+
+    events = await scene.recover()
+
+    assert list_notices(events, "private-data-at-stake", "private-data-lost", "private-data-complete") == [
+        "mill/peer1 has the private data of all blocks that were checked."
+    ]
+    assert sibling[0] in running_nodes(scene.world, PEER_PORT)
+    assert running_nodes(scene.world, PEER_PORT)[sibling[0]].pod["metadata"]["uid"] == sibling[1]
+
+
+@pytest.mark.repeated
+@with_deployed_copy(str(PRESET))
+async def test_the_presets_own_wait_is_kept_and_the_loss_is_still_named(deployed, tmp_path):
+    scene = PrivateScene(deployed, tmp_path)
+    document = yaml.safe_load(PRESET.read_text()) | {"pods": {"roles": {"peer": {"env": {WAIT_VARIABLE: "1s"}}}}}
+    scene.network = parse(yaml.safe_dump(document))
+    await scene.recover()
+    scene.write("costs", 12)
+    await scene.lose_volume()
+    peer = scene.find_peer("mill")
+
+    events = await scene.recover()
+
+    assert len(list_notices(events, "private-data-lost")) == 1
+    assert (scene.read_wait(), scene.find_peer("mill")) == ("1s", peer)
