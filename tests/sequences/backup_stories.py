@@ -1,8 +1,11 @@
 """Steps for stories that back up a network's volumes and restore them into a spare cluster."""
 
 import contextlib
+import copy
 from pathlib import Path
 
+from bevel_tui.plan.observed import stored_positions
+from bevel_tui.records.objects import KubeObject, Workload
 from tests.sequences.operator import PRESET, SPARE
 from tests.sequences.workplace import Setup, make_scratch_folder, open_workplace
 
@@ -39,3 +42,25 @@ async def back_up(operator, folder, options=""):
 async def restore(operator, folder, organization, context=SPARE, options=""):
     (file,) = Path(folder).glob(f"trade.{organization}.*Z.age")
     return await succeed(operator.run(f"bevel-tui restore {file} --key key.txt --context {context} --yes {options}"))
+
+
+async def lose_east(operator):
+    for context, namespace in operator.namespaces().values():
+        if context == "east":
+            await operator.run(f"kubectl --context east -n {namespace} scale statefulsets --all --replicas=0")
+    await operator.wait(40)
+    operator.drop_context("east")
+    document = copy.deepcopy(operator.preset)
+    document["clusters"][0]["context"] = SPARE
+    operator.write_preset(document, "a new cluster replaces east")
+
+
+def read_heights(operator, word, channel="", context=SPARE):
+    """Return the recorded heights of the claims with `word` in their names."""
+    heights = []
+    for claim in map(KubeObject, operator.objects(context, "PersistentVolumeClaim")):
+        workloads = map(Workload, operator.objects(context, "StatefulSet", claim.namespace))
+        positions = stored_positions.read_claim_positions(claim, workloads)
+        if positions and word in claim.name:
+            heights.append(positions[channel].height)
+    return heights

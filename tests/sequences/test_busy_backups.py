@@ -6,34 +6,11 @@ import copy
 import pytest
 
 from bevel_tui.plan.observed import stored_positions
-from bevel_tui.records.objects import KubeObject, Workload
 from tests.sandbox.older_volumes import find_nodes, write_blocks
-from tests.sequences.backup_stories import back_up, cut_streams, play, restore, succeed
+from tests.sequences.backup_stories import back_up, cut_streams, lose_east, play, read_heights, restore, succeed
 from tests.sequences.operator import PRESET, SPARE
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
-
-
-async def lose_east(operator):
-    for context, namespace in operator.namespaces().values():
-        if context == "east":
-            await operator.run(f"kubectl --context east -n {namespace} scale statefulsets --all --replicas=0")
-    await operator.wait(40)
-    operator.drop_context("east")
-    document = copy.deepcopy(operator.preset)
-    document["clusters"][0]["context"] = SPARE
-    operator.write_preset(document, "a new cluster replaces east")
-
-
-def read_heights(operator, word, channel="", context=SPARE):
-    """Return the recorded heights of the claims with `word` in their names."""
-    heights = []
-    for claim in map(KubeObject, operator.objects(context, "PersistentVolumeClaim")):
-        workloads = map(Workload, operator.objects(context, "StatefulSet", claim.namespace))
-        positions = stored_positions.read_claim_positions(claim, workloads)
-        if positions and word in claim.name:
-            heights.append(positions[channel].height)
-    return heights
 
 
 @contextlib.contextmanager

@@ -14,9 +14,8 @@ from bevel_tui import api
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
-from tests.sequences.backup_stories import back_up, cut_streams, play, restore, succeed
+from tests.sequences.backup_stories import back_up, cut_streams, lose_east, play, read_heights, restore, succeed
 from tests.sequences.operator import PRESET, SPARE
-from tests.sequences.test_busy_backups import lose_east, read_heights
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

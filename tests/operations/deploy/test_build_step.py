@@ -3,23 +3,20 @@
 from __future__ import annotations
 
 import io
-from types import SimpleNamespace
 
 import pytest
 
 from bevel_tui.cli.output import summary
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.operations.deploy.build_images import _report_as_step
+from bevel_tui.operations.deploy.run.unplanned_steps import report_as_step
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.views.state import RunView
 
-BUILD = SimpleNamespace(subject="chaincode cars", deployments=(("west", None),))
-
 
 def test_a_build_shows_what_it_waits_for():
     view = RunView()
-    with _report_as_step(SimpleNamespace(emit=view.apply), BUILD) as report:
+    with report_as_step(view.apply, "west", "image", "image of chaincode cars") as report:
         report("[3/4] RUN npm ci")
         (step,) = view.steps.values()
         assert (step.cluster, step.state, step.waiting_for) == ("west", "running", ("[3/4] RUN npm ci",))
@@ -29,7 +26,7 @@ def test_a_build_shows_what_it_waits_for():
 @pytest.mark.parametrize("is_short", [True, False])
 def test_a_failed_build_keeps_the_output_of_its_builder(is_short):
     view, output = RunView(), io.StringIO()
-    with pytest.raises(BevelError), _report_as_step(SimpleNamespace(emit=view.apply), BUILD):
+    with pytest.raises(BevelError), report_as_step(view.apply, "west", "image", "image of chaincode cars"):
         raise BevelError(Code.BUILD_FAILED, "No image.")
     error = "No image.\ncars.go:7: undefined: wheel"
     view.apply(RunFinished(outcome="failed", exit_code=1, duration=1, error=error, code=str(Code.BUILD_FAILED)))
