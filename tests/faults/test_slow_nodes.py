@@ -1,0 +1,160 @@
+"""Nodes catch up or rebuild their index for longer than bevel-tui's limits, which only count time without progress."""
+
+from __future__ import annotations
+
+import asyncio
+import io
+from pathlib import Path
+
+import pytest
+
+from bevel_tui.cli.output.lines import NODE_LINE_INTERVAL, LineRenderer
+from bevel_tui.clusters.options import DEFAULT_TIMEOUT, IdleTimeout
+from bevel_tui.sandbox.ledgers.common.download_speed import DownloadSpeed
+from bevel_tui.sandbox.ledgers.fabric.slow_nodes import IndexRebuilds
+from bevel_tui.tasks import run_tasks
+from tests.deployed import SPEED, with_deployed_copy
+from tests.faults.besu_scenarios import blocks
+from tests.faults.test_lost_quorum import SMALL, SPREAD, Disaster
+from tests.sandbox.older_volumes import write_blocks
+
+pytestmark = pytest.mark.timeout(900)
+
+THREE = str(Path(__file__).with_name("three_organizations.yaml"))
+SHORT_LIMITS = {"timeout": IdleTimeout(80.0), "budgets": {"release": 60.0, "check": 60.0}}
+
+
+def limit_downloads(scene, blocks_per_second):
+    scene.world.ledger(DownloadSpeed).blocks_per_second = blocks_per_second / SPEED
+
+
+def slow_down_index(scene, seconds, count=1):
+    scene.world.ledgers[IndexRebuilds] = IndexRebuilds(count, seconds=seconds * SPEED)
+
+
+def list_progress(events, activity="catching-up"):
+    nodes = [node for event in events if event.type == "step-waiting" for node in event.nodes]
+    return [node for node in nodes if node.activity == activity]
+
+
+def list_errors(events):
+    findings = [
+        event.finding.cause for event in events if event.type == "finding-raised" and event.finding.severity == "error"
+    ]
+    return findings + [
+        event.result.summary for event in events if event.type == "check-done" and event.result.status == "failed"
+    ]
+
+
+def list_stalls(events):
+    return [event.text for event in events if event.type == "notice" and event.code == "node-stalled"]
+
+
+def render(events):
+    output = io.StringIO()
+    renderer = LineRenderer(output)
+    for event in events:
+        renderer.handle(event)
+    return output.getvalue()
+
+
+async def keep_writing(scene, seconds):
+    while True:
+        await asyncio.sleep(seconds)
+        write_blocks(scene.world, 1)
+
+
+async def restore_old_backup(scene, count, *clusters):
+    """Restore the clusters from a backup that is `count` blocks old."""
+    nightly = await scene.back_up("nightly", *clusters)
+    write_blocks(scene.world, count)
+    await scene.lose(*clusters)
+    for cluster in clusters:
+        await scene.restore(*nightly[cluster])
+
+
+@with_deployed_copy(SPREAD)
+async def test_recovery_outlasts_its_limits_while_nodes_progress(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    await restore_old_backup(scene, 50, "west")
+    slow_down_index(scene, 100)
+    limit_downloads(scene, 0.25)
+    events = await scene.recover(**SHORT_LIMITS)
+    assert (list_errors(events), list_stalls(events)) == ([], [])
+    assert {node.target for node in list_progress(events, "rebuilding-index")} == {50_000}
+    estimated = [node for node in list_progress(events) if node.seconds_left]
+    assert {node.node for node in estimated} == {"bakery/peer0"}
+    middle = estimated[len(estimated) // 2]
+    assert middle.seconds_left == pytest.approx((middle.target - middle.block) / 0.25, rel=0.3)
+    lines = render(events).count(f"bakery/peer0 to catch up on {middle.channel}")
+    assert 2 <= lines <= events[-1].duration / NODE_LINE_INTERVAL + 1
+    scene.read_channels()
+
+
+@pytest.mark.repeated
+@with_deployed_copy(SPREAD)
+async def test_timeout_of_the_user_ends_a_recovery_that_is_progressing(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    await restore_old_backup(scene, 50, "west")
+    limit_downloads(scene, 0.25)
+    events = await scene.deploy(timeout=90.0)
+    assert list_progress(events)
+    assert (events[-1].outcome, round(events[-1].duration, -1)) == ("timed-out", 90)
+
+
+@pytest.mark.repeated
+@with_deployed_copy(SPREAD)
+async def test_peer_that_only_keeps_pace_is_named_and_not_awaited_forever(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    await restore_old_backup(scene, 20, "west")
+    limit_downloads(scene, 0.19)
+    async with run_tasks(keep_writing(scene, 4.0)):
+        events = await scene.deploy(timeout=DEFAULT_TIMEOUT)
+    assert events[-1].duration < 900
+    assert any("bakery/peer0" in text and "is not gaining on the ledger" in text for text in list_stalls(events))
+
+
+@pytest.mark.repeated
+@with_deployed_copy(THREE)
+async def test_two_of_three_clusters_recover_slowly_under_load(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    await restore_old_backup(scene, 300, "east", "north")
+    slow_down_index(scene, 400, count=2)
+    limit_downloads(scene, 0.3)
+    async with run_tasks(keep_writing(scene, 20.0)):
+        events = await scene.recover(timeout=DEFAULT_TIMEOUT)
+    Path("/tmp/waits_three.txt").write_text(render(events))
+    assert (list_errors(events), list_stalls(events)) == ([], [])
+    assert {"maker/peer0", "bank/peer0"} <= {node.node for node in list_progress(events)}
+    assert events[-1].duration > 1200
+
+
+@pytest.mark.repeated
+@with_deployed_copy(SMALL)
+async def test_besu_node_catches_up_for_longer_than_the_limits(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    nightly = await scene.back_up("nightly", "west")
+    await asyncio.sleep(300)
+    await scene.lose("west")
+    await scene.restore(*nightly["west"], volumes=False)
+    blocks(scene, "east")
+    limit_downloads(scene, 10_000_000)
+    blocks(scene, "east")
+    await asyncio.sleep(1)
+    ((height, _),) = blocks(scene, "east").values()
+    limit_downloads(scene, height / 300 + height / 150)
+    events = await scene.recover(**SHORT_LIMITS)
+    Path("/tmp/waits_besu.txt").write_text(render(events))
+    assert {node.node for node in list_progress(events) if node.seconds_left} == {"beta/member-beta-1"}
+    assert list_stalls(events) == []
+    assert events[-1].duration > 100
+
+
+@pytest.mark.repeated
+@with_deployed_copy(SPREAD)
+async def test_restart_waits_for_an_index_rebuild(deployed, tmp_path):
+    scene = Disaster(deployed, tmp_path)
+    slow_down_index(scene, 200)
+    started = asyncio.get_running_loop().time()
+    await scene.back_up("nightly", "west")
+    assert asyncio.get_running_loop().time() - started > 200
