@@ -1,6 +1,7 @@
 """Decide from successive readings which nodes are catching up, and whether they are making progress. Does no I/O.
 
-- A node has caught up once it has the block that was the newest a few seconds ago, so a busy ledger doesn't run away.
+- A node has caught up once it has the block that was the newest a few seconds ago, and comes no closer. That way, a busy
+  ledger doesn't run away from it.
 - A node that is behind must first reach the block that was the newest when we noticed. Until then, each block is
   progress. If the node has gained on the ledger by then, the newest block becomes its next goal. If not, it merely keeps
   pace, which is no progress. Every wait therefore ends.
@@ -69,6 +70,10 @@ class Backlog:
     def is_progressing(self, now: float) -> bool:
         """Return whether the node has made progress recently."""
         return now - self.progressed_at <= STALL_SECONDS
+
+    def is_closing_in(self, now: float, gap: int) -> bool:
+        """Return whether the node, which is now `gap` blocks behind, has come closer since the last reading."""
+        return self.is_progressing(now) and 0 < gap < (self.progress.target or 0) - self.progress.block
 
     def advance(self, now: float, block: int, target: int | None) -> None:
         """Record the node's block, and update the estimate."""
@@ -139,14 +144,15 @@ class CatchUpTracker:
 
     def _record_height(self, now: float, node: LedgerNode, channel: str, block: int | None) -> None:
         heads = self._heads[channel]
-        if block is None or block >= min(head for _, head in heads):
-            finished = self._backlogs.pop((node, channel), None)
-            if finished is not None and finished.is_progressing(now):
+        _, target = heads[-1]
+        backlog = self._backlogs.get((node, channel))
+        is_closing_in = block is not None and backlog is not None and backlog.is_closing_in(now, target - block)
+        if block is None or (block >= min(head for _, head in heads) and not is_closing_in):
+            self._backlogs.pop((node, channel), None)
+            if backlog is not None and backlog.is_progressing(now):
                 self._catch_ups[node, channel] += 1
             return
-        _, target = heads[-1]
         gap = target - block
-        backlog = self._backlogs.get((node, channel))
         if backlog is None or block < backlog.progress.block:
             progress = NodeProgress(node=str(node), activity="catching-up", channel=channel, block=block)
             backlog = self._backlogs[node, channel] = Backlog(node, progress, now, goal=target, gap=gap)

@@ -137,16 +137,11 @@ async def test_besu_node_catches_up_for_longer_than_the_limits(deployed, tmp_pat
     await asyncio.sleep(300)
     await scene.lose("west")
     await scene.restore(*nightly["west"], volumes=False)
-    blocks(scene, "east")
-    limit_downloads(scene, 10_000_000)
-    blocks(scene, "east")
-    await asyncio.sleep(1)
     ((height, _),) = blocks(scene, "east").values()
-    limit_downloads(scene, height / 300 + height / 150)
+    limit_downloads(scene, 3 * height / 300)  # three times as fast as the chain grows
     events = await scene.recover(**SHORT_LIMITS)
-    Path("/tmp/waits_besu.txt").write_text(render(events))
     assert {node.node for node in list_progress(events) if node.seconds_left} == {"beta/member-beta-1"}
-    assert list_stalls(events) == []
+    assert not [event for event in events if event.type == "check-done" and event.result.code == "ledger-behind"]
     assert events[-1].duration > 100
 
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 @dataclass(slots=True)
 class DownloadSpeed:
-    """The speed of every Fabric peer and Ethereum node that is behind, in blocks per simulated second."""
+    """The speed of the Fabric peers, and of the Ethereum nodes that don't validate, in blocks per simulated second."""
 
     blocks_per_second: float | None = None
     #: For each copy of a chain: its height including the part of a block, and when that was computed.

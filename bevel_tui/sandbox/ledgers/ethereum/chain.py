@@ -527,7 +527,7 @@ class Ledger:
         if self.list_external_peers(node):
             return self.partners.backlog
         speed = self.world.ledger(DownloadSpeed)
-        if speed.blocks_per_second is None:
+        if speed.blocks_per_second is None or node.key.address in self.current(node.genesis):  # validators keep up
             return 0
         blocks = self.update(node.genesis)
         volume = self._identify_volume(node.chain, node)
