@@ -152,3 +152,16 @@ async def test_a_crashing_pod_of_a_needed_release_is_named(world: Any) -> None:
     events = await world.run(timeout=120.0)
     named = [e for e in events if e.type == "finding-raised" and e.step == "east/alpha/validator-1"]
     assert any(e.finding.code == "POD-CRASH" and "panic: no key" in e.finding.cause for e in named), named
+
+
+@pytest.mark.looptime(start=0)
+async def test_known_log_line_is_no_error_until_the_job_has_failed_for_good(world: Any) -> None:
+    cluster = world.clusters["east"]
+    cluster.stuck.add("genesis-init")
+    cluster.log["alpha/genesis-init-x/main"] = ("Error: can't read the block: &{NOT_FOUND}",)
+    for restarts, when in enumerate((20.0, 32.0, 54.0)):
+        asyncio.get_running_loop().call_later(when, attempt, cluster, restarts)
+    findings = [event.finding for event in await world.run() if event.type == "finding-raised"]
+    seen = [(finding.code, finding.severity) for finding in findings]
+    assert seen == [("JOB-BACKOFF", "warning"), ("JOB-BACKOFF", "error"), ("FAB-BLOCK", "error")]
+    assert findings[0].remedy.startswith("No action is needed yet")
