@@ -76,9 +76,10 @@ class CatchUpWatch:
         async with self._lock:
             if self._asked_at >= oldest:
                 return
-            self._asked_at = loop.time()
+            asked_at = loop.time()
             end_observation()
             readings = await self._read_nodes(list(filter(self.is_installed, self.nodes)))
+            self._asked_at = asked_at  # only now, because a reading ends with the step that began it
             if self.tracker.record(loop.time(), readings):
                 self._on_progress()
                 await self._compare_branches()
