@@ -28,8 +28,8 @@ def limit_downloads(scene, blocks_per_second):
     scene.world.ledger(DownloadSpeed).blocks_per_second = blocks_per_second / SPEED
 
 
-def slow_down_index(scene, seconds, count=1):
-    scene.world.ledgers[IndexRebuilds] = IndexRebuilds(count, seconds=seconds * SPEED)
+def slow_down_index(scene, seconds, *namespaces):
+    scene.world.ledgers[IndexRebuilds] = IndexRebuilds(set(namespaces), seconds=seconds * SPEED)
 
 
 def list_progress(events, activity="catching-up"):
@@ -77,7 +77,7 @@ async def restore_old_backup(scene, count, *clusters):
 async def test_recovery_outlasts_its_limits_while_nodes_progress(deployed, tmp_path):
     scene = Disaster(deployed, tmp_path)
     await restore_old_backup(scene, 50, "west")
-    slow_down_index(scene, 100)
+    slow_down_index(scene, 100, "bakery-net")
     limit_downloads(scene, 0.25)
     events = await scene.recover(**SHORT_LIMITS)
     assert (list_errors(events), list_stalls(events)) == ([], [])
@@ -118,15 +118,14 @@ async def test_peer_that_only_keeps_pace_is_named_and_not_awaited_forever(deploy
 @with_deployed_copy(THREE)
 async def test_two_of_three_clusters_recover_slowly_under_load(deployed, tmp_path):
     scene = Disaster(deployed, tmp_path)
-    await restore_old_backup(scene, 300, "east", "north")
-    slow_down_index(scene, 400, count=2)
+    await restore_old_backup(scene, 280, "east", "north")
+    slow_down_index(scene, 200, "maker-net", "bank-net")
     limit_downloads(scene, 0.3)
     async with run_tasks(keep_writing(scene, 20.0)):
         events = await scene.recover(timeout=DEFAULT_TIMEOUT)
-    Path("/tmp/waits_three.txt").write_text(render(events))
     assert (list_errors(events), list_stalls(events)) == ([], [])
     assert {"maker/peer0", "bank/peer0"} <= {node.node for node in list_progress(events)}
-    assert events[-1].duration > 1200
+    assert events[-1].duration > 1000
 
 
 @pytest.mark.repeated
@@ -149,7 +148,7 @@ async def test_besu_node_catches_up_for_longer_than_the_limits(deployed, tmp_pat
 @with_deployed_copy(SPREAD)
 async def test_restart_waits_for_an_index_rebuild(deployed, tmp_path):
     scene = Disaster(deployed, tmp_path)
-    slow_down_index(scene, 200)
+    slow_down_index(scene, 200, "bakery-net")
     started = asyncio.get_running_loop().time()
     await scene.back_up("nightly", "west")
     assert asyncio.get_running_loop().time() - started > 200

@@ -20,7 +20,8 @@ from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilest
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.operations.deploy.run.wait_for_nodes import list_needed_nodes, report_progress
+from bevel_tui.operations.deploy.run.wait_for_nodes import list_needed_backlogs, list_needed_nodes, report_progress
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.events import FindingRaised, ResourceChanged
 from bevel_tui.records.findings import Finding, FindingDraft, list_causes
@@ -67,7 +68,7 @@ class ReleaseWait:
     _states: dict[ObjectRef, Readiness] = field(default_factory=dict)
     _state_changed_at: float = field(default_factory=lambda: asyncio.get_running_loop().time())
     _complete_since: float | None = None
-    _node_ids: list[str] | None = None
+    _nodes: list[LedgerNode] | None = None
     _reported_reasons: tuple[str, ...] = ()
     _reported_findings: set[tuple[str, str, str, str]] = field(default_factory=set)
 
@@ -250,9 +251,9 @@ class ReleaseWait:
         """Return the backlogs on which the nodes that the release needs are making progress."""
         if not self.ctx.catch_up.list_backlogs():
             return []
-        if self._node_ids is None:
-            self._node_ids = [node.id for node in list_needed_nodes(self.ctx, self.step)]
-        return self.ctx.catch_up.list_progressing(self._node_ids)
+        if self._nodes is None:
+            self._nodes = list_needed_nodes(self.ctx, self.step)
+        return list_needed_backlogs(self.ctx, self.step, self._nodes)
 
     def _has_started_container(self, snapshot: ClusterSnapshot) -> bool:
         own_workloads = self.objects.own_workloads(hooks=True)

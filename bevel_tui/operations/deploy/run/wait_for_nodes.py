@@ -15,7 +15,8 @@ from bevel_tui.network.catch_up import STALL_SECONDS, Backlog, describe_stall, d
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
-from bevel_tui.plan.step_queries import add_needed_ids, select_releases
+from bevel_tui.plan.step_queries import add_needed_ids
+from bevel_tui.platforms.common.checks import JobNeeds
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.events import Notice, StepWaiting
@@ -55,9 +56,30 @@ def list_needed_nodes(ctx: RunContext, step: ReleaseStep) -> list[LedgerNode]:
     if own:
         return own
     needed_ids = add_needed_ids({one.id: one.needs for one in ctx.plan.steps}, [step.id])
-    voter_ids = {one.id for one in select_releases(ctx.plan.steps) if list_consensus_sets(one)}
     needed = [node for node in nodes if node.id in needed_ids]
-    return [node for node in needed if node.id in voter_ids or node.organization == step.organization]
+    needed = [node for node in needed if _is_voter(ctx, node) or node.organization == step.organization]
+    needs = _find_job_needs(ctx, step)
+    return [node for node in needed if needs is None or node.role in (*needs.caught_up, *needs.serving)]
+
+
+def list_needed_backlogs(ctx: RunContext, step: ReleaseStep, nodes: Sequence[LedgerNode]) -> list[Backlog]:
+    """Return the backlogs that may be holding a release up, and on which its `nodes` are making progress."""
+    needs = _find_job_needs(ctx, step) or JobNeeds()
+    backlogs = []
+    for backlog in ctx.catch_up.list_progressing(node.id for node in nodes):
+        if backlog.is_rebuild or backlog.node.role in needs.caught_up or _is_voter(ctx, backlog.node):
+            backlogs.append(backlog)
+    return backlogs
+
+
+def _is_voter(ctx: RunContext, node: LedgerNode) -> bool:
+    release = ctx.progress.steps.get(node.id)
+    return isinstance(release, ReleaseStep) and bool(list_consensus_sets(release))
+
+
+def _find_job_needs(ctx: RunContext, step: ReleaseStep) -> JobNeeds | None:
+    recovery = platform(ctx.network.platform.type).checks().recovery
+    return recovery.job_needs.get(step.chart) if recovery else None
 
 
 def report_progress(ctx: RunContext, step: Step, backlogs: Sequence[Backlog], *others: str) -> None:
@@ -69,13 +91,12 @@ def report_progress(ctx: RunContext, step: Step, backlogs: Sequence[Backlog], *o
 
 def plan_job_wait(ctx: RunContext, step: ReleaseStep) -> NodeWait | None:
     """Return the wait that must precede a release's Jobs, or None if they need no node."""
-    recovery = platform(ctx.network.platform.type).checks().recovery
-    needs = recovery.job_needs.get(step.chart) if recovery else None
+    needs = _find_job_needs(ctx, step)
     if needs is None or is_ledger_new(ctx):
         return None
     nodes = list_needed_nodes(ctx, step)
     caught_up = [node.id for node in nodes if node.role in needs.caught_up]
-    return NodeWait(ctx, step, caught_up, [node.id for node in nodes if node.role in needs.serving])
+    return NodeWait(ctx, step, caught_up, [node.id for node in nodes])
 
 
 async def wait_until_caught_up(ctx: RunContext, step: Step | None, node_ids: Collection[str]) -> bool:

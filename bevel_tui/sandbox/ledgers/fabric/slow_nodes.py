@@ -6,7 +6,7 @@ orderer/common/server/main.go, common/ledger/blkstorage/blockfile_mgr.go].
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from bevel_tui.sandbox.ledgers.common.download_speed import DownloadSpeed
 from bevel_tui.sandbox.ledgers.common.log_formats import format_fabric_line
@@ -21,9 +21,9 @@ _LOGGED_BLOCKS = 10_000
 
 @dataclass(slots=True)
 class IndexRebuilds:
-    """Makes the next `count` orderers that start rebuild an index with `blocks` blocks, in `seconds`."""
+    """Makes the next orderer that starts in each of the `namespaces` rebuild an index with `blocks` blocks, in `seconds`."""
 
-    count: int = 0
+    namespaces: set[str] = field(default_factory=set)
     blocks: int = 50_000
     seconds: float = 1200.0
 
@@ -31,9 +31,10 @@ class IndexRebuilds:
 def start_rebuild(context: PodContext) -> None:
     """Begin a rebuild in an orderer that is starting, if one is due."""
     rebuilds = context.world.ledger(IndexRebuilds)
-    if rebuilds.count <= 0:
+    namespace = context.pod["metadata"]["namespace"]
+    if namespace not in rebuilds.namespaces:
         return
-    rebuilds.count -= 1
+    rebuilds.namespaces.remove(namespace)
     context.world.only_ports[context.pod["metadata"]["uid"]] = _OPERATIONS_PORT
     context.log(_format_line(f"Start building index from block [0] to last block [{rebuilds.blocks}]"))
     context.site.background_tasks.start(_rebuild(context, rebuilds))
