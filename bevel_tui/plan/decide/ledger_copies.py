@@ -95,6 +95,8 @@ def check_voter_starts(proposal: Proposal, *, may_await_block: bool = True) -> V
         return VoterStarts()
     if has_run:
         copies = [_mark_unreachable(proposal, copy, steps[copy.node], readings) for copy in copies]
+    else:  # there are blocks, so other operators' voters may exist by now, and only count if they respond
+        readings = _read_heights(proposal, copies)
     channels = _list_channel_voters(proposal, facts, copies, can_query=has_blocks)
     transfers = _plan_transfers(proposal, [voters.service for voters in channels], copies, steps)
     has_heights = platform(facts.applied.platform.type).checks().recovery is not None
