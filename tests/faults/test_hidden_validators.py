@@ -7,8 +7,8 @@ import pytest
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from tests.deployed import with_deployed_copy
 from tests.faults.besu_scenarios import blocks
+from tests.faults.disaster import Disaster
 from tests.faults.scene import ended
-from tests.faults.test_lost_quorum import Disaster
 from tests.sandbox.older_volumes import find_nodes, scale
 
 pytestmark = pytest.mark.timeout(400)

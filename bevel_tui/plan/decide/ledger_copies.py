@@ -105,6 +105,7 @@ def check_voter_starts(proposal: Proposal, *, may_await_block: bool = True) -> V
         service = voters.service
         add_block = partial(_add_block, proposal, voters, readings, transfers)
         holders = [add_block(copy, steps[copy.node]) for copy in copies if _is_on_channel(facts, service, copy.node)]
+        holders = [_mark_genesis_join(proposal, service.channel, copy, steps[copy.node]) for copy in holders]
         holders += _list_outsiders(facts, service)
         if not has_run:  # the other nodes may not exist yet
             holders = [copy for copy in holders if copy.block is not None or copy.node in service.quorum.parts]
@@ -378,6 +379,13 @@ def _add_block(
     if any(_is_join_lost(running, join, step) for join in joins):
         return replace(copy, volume="empty", block=0, needs_join=True)
     return copy
+
+
+def _mark_genesis_join(proposal: Proposal, channel: str, copy: LedgerCopy, step: ReleaseStep) -> LedgerCopy:
+    """Mark an empty orderer as outdated if its Job belongs to an adopted release, which always joins with block 0."""
+    joins = _list_joins(proposal, step) if copy.needs_join else []
+    is_adopted = any(join.release == channel and join.decided is not None for join in joins)
+    return replace(copy, is_outdated=True) if is_adopted else copy
 
 
 def _add_figures(proposal: Proposal, voters: _ChannelVoters, figures: LedgerMetrics, copy: LedgerCopy) -> LedgerCopy:

@@ -108,8 +108,8 @@ def _list_missed_holders(
 ) -> list[LedgerCopy]:
     """Return the nodes that may have a block that some majority of the `started` orderers lacks."""
     # An empty orderer is as outdated as the configuration block that it gets, and any other orderer may be the only
-    # one to respond. If there is no other, it starts from block 0.
-    joining = [voter for voter in started if voter.needs_join and voter not in synced]
+    # one to respond. If there is no other, it starts from block 0. One that always does is already marked as outdated.
+    joining = [voter for voter in started if voter.needs_join and not voter.is_outdated and voter not in synced]
     sources = [voter for voter in started if voter not in joining]
     outdated = ledger.select_outdated(sources, synced)
     if outdated or not sources:

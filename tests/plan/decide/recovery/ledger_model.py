@@ -10,7 +10,8 @@ The model assumes the following, and proves nothing about a world in which one o
 2. A voter that has kept its volume has every block that it voted for. An orderer's height stands for its Raft log.
 3. No further volume is lost, and no stopped node starts, while the run is in progress.
 4. The voters have changed at most once. The new ones have committed a block since, and those that left stay down.
-5. An empty orderer joins from the last configuration block of any one other orderer, or else from block 0.
+5. An empty orderer joins from the last configuration block of any one other orderer, or else from block 0. The
+   orderers of adopted organizations always join from block 0, which only `test_start_rules` covers.
 6. A backup copies peers before orderers. Where heights cannot be read, a copy is never ahead of one with the same or a
    later backup time, although a backup under load can break that.
 7. A start is not to blame if the world can already fork without the voters that it starts on lost data. So the rules

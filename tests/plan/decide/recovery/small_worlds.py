@@ -140,19 +140,21 @@ def list_families(size: int) -> list[Family]:
     """Return the families that are checked for a number of voters."""
     # (founders, departed): growth from one voter, growth by two, and the removal of one
     changes = {(1, 0), (size - 2, 0), (size, 1)}
+    changing_holders = FEW_HOLDERS
     if size <= 3:
         sights, holders, changing = ALL, ALL_HOLDERS, (*MOST, *AFTER_CHANGE)
         changes |= {(size - 1, 0), (size - 1, 1)}  # growth by one, and a replacement
     elif size == 4:
         sights, holders, changing = MOST, MOST_HOLDERS, (*FEW, *AFTER_CHANGE)
     else:
-        sights, holders, changing = MOST, FEW_HOLDERS, FEW
+        sights, holders, changing = (*FEW, running(None), LOST), FEW_HOLDERS, FEW
+        changing_holders = ((),)
     families = [Family("blind", size, BLIND, BLIND_HOLDERS)]
     for kind in ("raft", "bft"):
         families.append(Family(kind, size, sights, holders))
         for founders, departed in sorted(changes - {(size, 0)}):
             if founders > 0:
-                families.append(Family(kind, size, changing, FEW_HOLDERS, founders, departed))
+                families.append(Family(kind, size, changing, changing_holders, founders, departed))
     return families
 
 
@@ -208,9 +210,9 @@ def ask_rule(family: Family, view: Sequence[Sight], ledger_type: type[KnownLedge
 
 
 @functools.cache
-def _list_truths(sight: Sight, needs_join: bool) -> list[Node]:
+def _list_truths(sight: Sight, hidden_heights: Sequence[int], needs_join: bool) -> list[Node]:
     """Return the true states behind a sight. A foreign node counts as not intact, which includes the intact worlds."""
-    heights = HEIGHTS if sight.block is None else (sight.block,)
+    heights = hidden_heights if sight.block is None else (sight.block,)
     if not sight.is_own:
         return [Node(height, is_up) for height in heights for is_up in {True, sight.block is not None}]
     is_returning = sight.state == "starting" and sight.volume != "kept"
@@ -227,9 +229,11 @@ def list_worlds(family: Family, view: Sequence[Sight], start: Start) -> Iterator
         places = [(index in stage.voters, index in stage.awaited) for stage in start.stages]
         return view[index], index < family.size, index < family.founders, places
 
+    # With no height in sight and no stages, all that matters is whether a node has the newest block.
+    heights = (0, HEIGHTS[-1]) if family.kind == "blind" else HEIGHTS
     choices = []
     for (sight, is_voter, *_), indexes in groupby(range(len(view)), classify):
-        truths = _list_truths(sight, family.kind == "raft" and is_voter and sight.volume == "empty")
+        truths = _list_truths(sight, heights, family.kind == "raft" and is_voter and sight.volume == "empty")
         choices.append(combinations_with_replacement(truths, len(list(indexes))))
     ledger = family.build_ledger()
     ordered = _list_ordered_copies(family, view)

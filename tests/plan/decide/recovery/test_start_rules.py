@@ -134,6 +134,7 @@ JOINING = [empty(f"v{number}", needs_join=True) for number in range(1, 4)]
     ("copies", "expected"),
     [
         ([JOINING[0], *SURVIVORS], ""),
+        ([replace(JOINING[0], is_outdated=True), *SURVIVORS], "former-quorum: v2 v3; v1 after v2 v3"),
         ([JOINING[0], kept("v2", None, "starting"), kept("v3", None, "starting")], "v1 after v2 v3"),
         ([restored("v1", 5, is_outdated=False), *SURVIVORS], ""),
         ([restored("v1", 5, is_outdated=True), *SURVIVORS], "outdated-volume: v1"),
