@@ -155,9 +155,13 @@ async def check_volumes(
     Call this before `restore_backup`. If the keys were restored but the volumes then could not be, the next deployment
     would start the nodes with their old keys and empty volumes. Nothing is modified.
     """
-    from bevel_tui.operations.backup.restore_volumes import check
+    import asyncio
 
-    await check(backup, context, folder, kubeconfig, storage_class, allow_destructive)
+    from bevel_tui.operations.backup.check_archives import require_unchanged_files
+    from bevel_tui.operations.backup.restore_volumes import check_cluster
+
+    await asyncio.to_thread(require_unchanged_files, backup, folder)
+    await check_cluster(backup, context, kubeconfig, storage_class, allow_destructive)
 
 
 async def restore_volumes(

@@ -249,14 +249,13 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
     storage_class = options.storage_class
     allowed = options.allow_destructive
     if backup.volumes:  # check first, or a deployment could use restored keys with empty volumes
-        await steps.check_volumes(
-            backup, context, folder, kubeconfig=kubeconfig, storage_class=storage_class, allow_destructive=allowed
-        )
+        await restore_volumes.check_cluster(backup, context, kubeconfig, storage_class, allowed)
     damaged = await check_archives.find_damaged_archives(backup, folder, options.identities, warn)
     created = await steps.restore_backup(
         backup, context, kubeconfig=kubeconfig, vault=options.vault, allow_destructive=allowed, warn=warn
     )
     tell(f"{created} of {len(backup.objects) + len(backup.vault)} objects were created; the others already exist.")
+    _warn_about_gaps(backup, warn)
     if backup.volumes:
         filled = await restore_volumes.restore(
             backup,
@@ -270,7 +269,6 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
             damaged=damaged,
         )
         tell(f"{filled} of {len(backup.volumes)} volumes were created and populated.")
-    _warn_about_gaps(backup, warn)
 
 
 def choose_kubeconfig(backup: Backup, context: str, kubeconfig: str | None) -> str | None:

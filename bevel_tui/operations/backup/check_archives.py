@@ -16,20 +16,35 @@ from bevel_tui.operations.volumes.copy_progress import CopyProgress
 from bevel_tui.operations.volumes.gzip_reader import GzipReader
 from bevel_tui.records.errors import BevelError, Code
 
+#: size in bytes above which the digest takes long enough to be announced
+_LARGE_ARCHIVE = 1_000_000_000
 
-def require_archives(backup: Backup, folder: Path) -> None:
-    """Raise BevelError(usage) unless every archive's file can be opened."""
+
+def require_unchanged_files(backup: Backup, folder: Path) -> None:
+    """Raise BevelError(usage) unless every archive's file is the one that `backup` wrote."""
+    problems = [_check_digest(volume, folder) for volume in _select_archives(backup)]
+    _refuse([problem for problem in problems if problem])
+
+
+def _require_some_file(backup: Backup, folder: Path) -> None:
+    """Raise BevelError(usage) if no archive can be opened, because the files are then probably in another folder."""
     unreadable = []
     for volume in _select_archives(backup):
         try:
             (folder / volume.file).open("rb").close()
         except OSError as error:
             unreadable.append(_describe_unreadable(volume, folder, error))
-    if unreadable:
+        else:
+            return
+    _refuse(unreadable)
+
+
+def _refuse(problems: Sequence[str]) -> None:
+    if problems:
         raise BevelError(
             Code.USAGE,
-            f"{unreadable[0]} Nothing was changed.",
-            details=tuple(unreadable[1:]),
+            f"{problems[0]} Nothing was changed.",
+            details=tuple(problems[1:]),
             remedy="Keep all of the backup's files in one directory. If they are lost, restore only the keys with --without-volumes.",
         )
 
@@ -39,9 +54,9 @@ async def find_damaged_archives(
 ) -> dict[str, str]:
     """Return a sentence about each archive that cannot be restored, by the name of its volume.
 
-    Raises BevelError(usage) if a file is missing or the keys are wrong.
+    Raises BevelError(usage) if all files are missing or the keys are wrong.
     """
-    await asyncio.to_thread(require_archives, backup, folder)
+    await asyncio.to_thread(_require_some_file, backup, folder)
     damaged = {}
     for volume in _select_archives(backup):
         damage = await _find_damage(volume, folder, keys, tell)
@@ -52,12 +67,11 @@ async def find_damaged_archives(
 
 async def _find_damage(volume: SavedVolume, folder: Path, keys: Sequence[bytes], tell: Callable[[str], None]) -> str:
     path = folder / volume.file
-    try:
-        digest = await asyncio.to_thread(compute_digest, path)
-    except OSError as error:
-        return _describe_unreadable(volume, folder, error)
-    if digest != volume.digest:
-        return f"{path} was cut off or corrupted after the backup, or belongs to another backup."
+    if volume.size > _LARGE_ARCHIVE:
+        tell(f"{volume.name}: checking the archive")
+    problem = await asyncio.to_thread(_check_digest, volume, folder)
+    if problem:
+        return problem
     reader = GzipReader()
     progress = CopyProgress(volume.size, lambda text: tell(f"{volume.name}: checked {text}"))
 
@@ -67,6 +81,18 @@ async def _find_damage(volume: SavedVolume, folder: Path, keys: Sequence[bytes],
 
     await decrypt(path, keys, write)
     return "" if reader.is_complete else f"{path} is incomplete: the archive was cut off while the backup was taken."
+
+
+def _check_digest(volume: SavedVolume, folder: Path) -> str:
+    """Return a sentence if an archive's file is missing or has changed."""
+    path = folder / volume.file
+    try:
+        digest = compute_digest(path)
+    except OSError as error:
+        return _describe_unreadable(volume, folder, error)
+    if digest != volume.digest:
+        return f"{path} was cut off or corrupted after the backup, or belongs to another backup."
+    return ""
 
 
 def _select_archives(backup: Backup) -> list[SavedVolume]:

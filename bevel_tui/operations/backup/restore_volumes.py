@@ -19,7 +19,7 @@ from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
-from bevel_tui.operations.backup.check_archives import find_damaged_archives, require_archives
+from bevel_tui.operations.backup.check_archives import find_damaged_archives
 from bevel_tui.operations.backup.decide.backup_source import list_volume_origins
 from bevel_tui.operations.backup.decide.damaged_volumes import build_damage_error
 from bevel_tui.operations.backup.decide.decide_restore import read_deployed_network
@@ -63,19 +63,17 @@ class _VolumeRestore:
     tell: Callable[[str], None]
 
 
-async def check(
+async def check_cluster(
     backup: Backup,
     context: str,
-    folder: Path,
     kubeconfig: str | None = None,
     storage_class: str | None = None,
     allowed: Collection[str] = (),
 ) -> None:
-    """Check that all of the backup's files are present and that the volumes can be created. Raises BevelError if not.
+    """Raise BevelError unless the cluster can create the backup's volumes.
 
     This changes nothing, and is called before any object is restored.
     """
-    await asyncio.to_thread(require_archives, backup, folder)
     network = read_deployed_network(backup)
     Secrets.resolve(list_pull_secrets(network, backup.organization))
     async with connect_cluster(backup.cluster, context, kubeconfig) as access:

@@ -8,6 +8,7 @@ the claim is recorded as having no blocks of that chain, so the next run repeats
 
 from __future__ import annotations
 
+import asyncio
 import posixpath
 import time
 from collections.abc import Callable, Mapping, Sequence
@@ -42,6 +43,8 @@ from bevel_tui.records.text.shell import kubectl
 _NO_BLOCKS = ChainPosition()
 #: the factor by which the same files may need more space in another file system
 _SPACE_MARGIN = 1.1
+#: seconds for deleting the staged files after a failure, so that Ctrl+C does not wait for a dead connection
+_CLEANUP_TIMEOUT = 10.0
 
 Report = Callable[[str], None]
 
@@ -132,9 +135,10 @@ async def transfer_chain(
 
     try:
         await retry_if_cut(replace_files, lambda reason: report(f"another attempt to copy {subject}, because {reason}"))
-    except (BevelError, CommandFailed):
-        with suppress(ApiError, CommandFailed):  # the volume may be full
-            await target.delete_staging_directories(claim)
+    except (BevelError, CommandFailed, asyncio.CancelledError):
+        with suppress(ApiError, CommandFailed, TimeoutError):  # the staged files may have filled the volume
+            async with asyncio.timeout(_CLEANUP_TIMEOUT):
+                await target.delete_staging_directories(claim)
         raise
     await _verify_files(network, target, transfer.target, channel, transfer.position)
     await _update_position(target, transfer, transfer.position)

@@ -22,13 +22,18 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.operations.backup import volume_snapshots
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.check_archives import find_damaged_archives
-from bevel_tui.operations.backup.decide.damaged_volumes import select_omitted
+from bevel_tui.operations.backup.decide.damaged_volumes import (
+    build_damage_error,
+    select_ahead_of_blocks,
+    select_omitted,
+)
 from bevel_tui.operations.backup.volume_encryption import compute_digest, decrypt, encrypt
 from bevel_tui.operations.volumes import volume_pod
 from bevel_tui.records.argocd import TRACKING
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
-from bevel_tui.records.labels import STOPPED
+from bevel_tui.records.labels import RESTORED, STOPPED
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver.volume_files import pack_files
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
@@ -39,6 +44,7 @@ from tests.operations.deploy.raft_logs import log_leadership
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300), pytest.mark.asyncio(loop_scope="module")]
 
 NETWORK = api.load("fabric-one-cluster")
+PEER_CLAIMS = ("datadir-couchdb-peer", "datadir-peer")
 CONTEXT = NETWORK.clusters[0].context
 DOMAINS = [cluster.domain for cluster in NETWORK.clusters if cluster.domain]
 SPACE, CA = "supplychain-net", "fabric-ca-server-supplychain-ca"
@@ -317,6 +323,9 @@ async def test_a_file_that_differs_from_the_backup_is_reported(running: RunningS
     backup, _ = await save(running, tmp_path, "supplychain-ca")
     file = tmp_path / backup.volumes[0].file
     file.write_bytes(file.read_bytes()[:-1])
+    with pytest.raises(BevelError) as checked:
+        await api.check_volumes(backup, CONTEXT, tmp_path, kubeconfig=str(running.kubeconfig))
+    assert checked.value.code is Code.USAGE and "corrupted" in checked.value.message
     with pytest.raises(BevelError) as refused:
         await api.restore_volumes(backup, CONTEXT, tmp_path, PRIVATE, kubeconfig=str(running.kubeconfig))
     assert refused.value.code is Code.STEP_FAILED and "corrupted" in refused.value.message
@@ -329,8 +338,26 @@ async def test_an_archive_that_was_saved_without_its_end_is_found(tmp_path: Path
         (tmp_path / name).write_bytes(pyrage.encrypt(content, [KEY.to_public()]))
         claim = {"metadata": {"name": name}}
         volumes.append(SavedVolume(release="ca", claim=claim, file=name, digest=compute_digest(tmp_path / name)))
+    volumes.append(SavedVolume(release="ca", claim={"metadata": {"name": "deleted"}}, file="deleted"))
     damaged = await find_damaged_archives(SimpleNamespace(volumes=volumes), tmp_path, PRIVATE, print)
-    assert damaged.keys() == {"cut", "empty"}
+    assert damaged.keys() == {"cut", "empty", "deleted"}
+
+
+async def test_a_drill_that_finds_a_cut_archive_warns_against_deploying() -> None:
+    place = {"cluster": "east", "context": "east", "taken": "2027-03-01T00:00:00Z"}
+    backup = Backup(network="trade", organization="maker", objects=(), **place)
+    error = build_damage_error(backup, None, {"data": "It is cut."}, (), "spare", None)
+    assert error.remedy.splitlines()[0] == (
+        "If this was a drill, don't deploy. Delete the copy, and take a new backup: bevel-tui cleanup trade --context spare"
+    )
+
+
+@pytest.mark.parametrize(("blocks_from", "is_ahead"), [("2027-02-01T00:00:00Z", True), ("2027-04-01T00:00:00Z", False)])
+async def test_a_state_database_is_not_restored_beside_older_blocks(blocks_from: str, is_ahead: bool) -> None:
+    state, blocks = [SavedVolume(release="peer", claim={"metadata": {"name": name}}) for name in PEER_CLAIMS]
+    backup = SimpleNamespace(volumes=(state, blocks), taken="2027-03-01T00:00:00Z")
+    claims = {blocks.name: KubeObject({"metadata": {"annotations": {RESTORED: blocks_from}}})}
+    assert select_ahead_of_blocks(backup, [state], claims) == ([state] if is_ahead else [])
 
 
 @pytest.mark.parametrize(
@@ -338,8 +365,7 @@ async def test_an_archive_that_was_saved_without_its_end_is_found(tmp_path: Path
     [("datadir-peer", {"datadir-peer", "datadir-couchdb-peer"}), ("datadir-couchdb-peer", {"datadir-couchdb-peer"})],
 )
 async def test_a_state_database_is_never_restored_without_its_blocks(damaged: str, omitted: set[str]) -> None:
-    names = ("datadir-couchdb-peer", "datadir-peer")
-    volumes = [SavedVolume(release="peer", claim={"metadata": {"name": name}}) for name in names]
+    volumes = [SavedVolume(release="peer", claim={"metadata": {"name": name}}) for name in PEER_CLAIMS]
     assert {volume.name for volume in select_omitted(volumes, (), [damaged])} == omitted
 
 

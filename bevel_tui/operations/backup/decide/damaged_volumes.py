@@ -14,6 +14,8 @@ from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.completeness import unsaved_volumes
 from bevel_tui.plan.decide.second_ledger import OLDER_VOLUME
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import RESTORED
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.text.shell import quoted
 
 #: A Fabric peer rebuilds an empty state database from its blocks, but does not start with one that is ahead of them.
@@ -36,6 +38,22 @@ def select_omitted(
     return omitted
 
 
+def select_ahead_of_blocks(
+    backup: Backup, missing: Sequence[SavedVolume], claims: Mapping[str, KubeObject]
+) -> list[SavedVolume]:
+    """Return the `missing` state databases whose peer already has blocks from an older backup.
+
+    `claims` are the existing claims, by the name of their volume.
+    """
+    older_releases = set()
+    for volume in backup.volumes:
+        claim = claims.get(volume.name)
+        if claim and volume not in missing and claim.annotations.get(RESTORED, backup.taken) < backup.taken:
+            older_releases.add(volume.release)
+    absent = [volume for volume in missing if volume.name not in claims]
+    return [volume for volume in absent if _is_state_database(volume) and volume.release in older_releases]
+
+
 def _is_state_database(volume: SavedVolume) -> bool:
     return volume.name.startswith(_STATE_DATABASE_PREFIX)
 
@@ -53,9 +71,13 @@ def build_damage_error(
     kubeconfig_option = f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else ""
     assignment = "" if context == backup.context else f" --context {quoted(f'{backup.cluster}={context}')}"
     deploy = f"bevel-tui deploy --preset FILE{assignment}{kubeconfig_option}"
+    drill = ""
+    if context != backup.context:
+        cleanup = f"bevel-tui cleanup {backup.network} --context {quoted(context)}{kubeconfig_option}"
+        drill = f"If this was a drill, don't deploy. Delete the copy, and take a new backup: {cleanup}\n"
     if not omitted:
         details.append("The cluster already has the volumes in question, so nothing is missing.")
-        remedy = f"Deploy the network, and then take a new backup: {deploy}"
+        remedy = f"{drill}Deploy the network, and then take a new backup: {deploy}"
         return BevelError(Code.STEP_FAILED, first, details=tuple(details), remedy=remedy)
     for volume in omitted:
         if volume.name in damaged:
@@ -69,8 +91,11 @@ def build_damage_error(
         if unsaved.release in releases:
             details.append(f"With an empty volume, {unsaved.release} loses {unsaved.content}.")
     restore = f"bevel-tui restore OTHER-FILE --key KEY-FILE --context {quoted(context)}{kubeconfig_option}"
-    remedy = (
-        f"If you have another backup, restore the missing volumes from it: {restore} --allow-destructive {OLDER_VOLUME}\n"
-        f"Then deploy, which creates an empty volume for any that is still missing: {deploy}"
-    )
-    return BevelError(Code.STEP_FAILED, first, details=tuple(details), remedy=remedy)
+    if releases:
+        remedy = (
+            f"If you have another backup, restore the missing volumes from it: {restore} --allow-destructive {OLDER_VOLUME}\n"
+            f"Then deploy, which creates an empty volume for any that is still missing: {deploy}"
+        )
+    else:
+        remedy = f"Deploy the network. A peer rebuilds its state database from its blocks: {deploy}"
+    return BevelError(Code.STEP_FAILED, first, details=tuple(details), remedy=drill + remedy)

@@ -18,7 +18,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.backup_source import list_volume_origins
 from bevel_tui.operations.backup.decide.completeness import plan_steps
-from bevel_tui.operations.backup.decide.damaged_volumes import select_omitted
+from bevel_tui.operations.backup.decide.damaged_volumes import select_ahead_of_blocks, select_omitted
 from bevel_tui.operations.backup.decide.decide_volumes import SNAPSHOTS
 from bevel_tui.operations.backup.decide.stale_copies import can_fill, is_restored_from, list_stale_volumes
 from bevel_tui.operations.object_parts import select_fields
@@ -98,9 +98,11 @@ def decide_restored_volumes(
     notes = [kept[volume.name] for volume in backup.volumes if volume.name in kept and volume not in omitted]
     unused = [volume for volume in unused if volume not in omitted]
     missing = [volume for volume in missing if volume not in omitted]
-    abandoned = [
-        KubeObject(claim) for volume, claim in zip(backup.volumes, claims, strict=True) if claim and volume in omitted
-    ]
+    existing = {volume.name: KubeObject(claim) for volume, claim in zip(backup.volumes, claims, strict=True) if claim}
+    for volume in select_ahead_of_blocks(backup, missing, existing):
+        notes.append(f"{volume.name} is not restored, because the blocks of {volume.release} are from an older backup")
+        missing.remove(volume)
+    abandoned = [existing[volume.name] for volume in omitted if volume.name in existing]
     node_pods = _find_node_pods(backup, network, [*missing, *unused])
     for release, pod in node_pods.items():
         if not _has_matching_node(running, cluster, pod):
