@@ -54,6 +54,7 @@ class Backlog:
 
     node: LedgerNode
     progress: NodeProgress
+    noticed_at: float
     #: When the block last changed, and when that last counted as progress.
     moved_at: float
     progressed_at: float = -math.inf
@@ -143,19 +144,22 @@ class CatchUpTracker:
                 heads.popleft()
 
     def _record_height(self, now: float, node: LedgerNode, channel: str, block: int | None) -> None:
+        if block is None:  # a node that has just restarted reports no block yet, which says nothing about its backlog
+            return
         heads = self._heads[channel]
         _, target = heads[-1]
         backlog = self._backlogs.get((node, channel))
-        is_closing_in = block is not None and backlog is not None and backlog.is_closing_in(now, target - block)
-        if block is None or (block >= min(head for _, head in heads) and not is_closing_in):
+        is_closing_in = backlog is not None and backlog.is_closing_in(now, target - block)
+        if block >= min(head for _, head in heads) and not is_closing_in:
             self._backlogs.pop((node, channel), None)
-            if backlog is not None and backlog.is_progressing(now):
+            # On a busy ledger, the first reading of every wait finds a short backlog, which is only the usual lag.
+            if backlog is not None and backlog.is_progressing(now) and now - backlog.noticed_at > _TOLERATED_SECONDS:
                 self._catch_ups[node, channel] += 1
             return
         gap = target - block
         if backlog is None or block < backlog.progress.block:
             progress = NodeProgress(node=str(node), activity="catching-up", channel=channel, block=block)
-            backlog = self._backlogs[node, channel] = Backlog(node, progress, now, goal=target, gap=gap)
+            backlog = self._backlogs[node, channel] = Backlog(node, progress, now, now, goal=target, gap=gap)
         has_progressed = backlog.progress.block < min(block, backlog.goal)
         if block >= backlog.goal and gap < backlog.gap:
             backlog.goal = target
@@ -172,7 +176,7 @@ class CatchUpTracker:
         backlog = self._backlogs.get((node, None))
         if backlog is None or backlog.progress.activity != rebuild.activity or rebuild.block < backlog.progress.block:
             progress = NodeProgress(node=str(node), activity=rebuild.activity, block=rebuild.block)
-            backlog = self._backlogs[node, None] = Backlog(node, progress, now)
+            backlog = self._backlogs[node, None] = Backlog(node, progress, now, now)
         backlog.advance(now, rebuild.block, rebuild.last_block or backlog.progress.target)
         if now - backlog.moved_at <= REBUILD_STALL_SECONDS:
             backlog.progressed_at = now

@@ -5,8 +5,8 @@ A write is lost only if every other possible holder has responded without it.
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Container, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import Literal
 
 from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateStore, PrivateWrite
@@ -21,6 +21,14 @@ CODES: Mapping[Fate, str] = {
     "pending": "private-data-pending",
     "unconfirmed": "private-data-unconfirmed",
 }
+#: `Effect.code`: no peer is known to have kept all of a collection's data
+AT_STAKE = "private-data-at-stake"
+#: `Notice.code`: the peer has the private data of all blocks that it has downloaded
+COMPLETE = "private-data-complete"
+#: `Notice.code`: some of a peer's blocks were not checked for private data
+UNCHECKED = "private-data-unchecked"
+#: `Notice.code`: a peer keeps its temporary settings
+UNFINISHED = "catch-up-unfinished"
 #: A peer does not fetch data that expires within this many blocks [fabric: gossip/privdata/pull.go, btlPullMargin].
 _EXPIRY_MARGIN = 10
 
@@ -32,6 +40,8 @@ class PrivateGap:
     write: PrivateWrite
     store: PrivateStore
     members: frozenset[str] | None = None
+    #: whether the collection was redefined later, so that the peer itself may not have been a member at that block
+    may_predate_membership: bool = False
 
     def is_visible_to(self, node: LedgerNode) -> bool:
         """Return whether a holder would deliver the write. One that became a member later has it, but does not."""
@@ -49,6 +59,8 @@ class GapVerdict:
     gap: PrivateGap
     fate: Fate
     sources: tuple[str, ...] = ()
+    #: whether one of our own peers may have the data but has not responded, so that a later run can ask it again
+    awaits_response: bool = False
 
 
 def list_gaps(node: LedgerNode, stores: Sequence[PrivateStore], blocks: Iterable[PrivateBlock]) -> list[PrivateGap]:
@@ -63,6 +75,9 @@ def list_gaps(node: LedgerNode, stores: Sequence[PrivateStore], blocks: Iterable
             if store is not None:
                 gaps.append(PrivateGap(write, store, members.get(key)))
         members.update(block.members)
+    for index, gap in enumerate(gaps):
+        if gap.members is None and (gap.write.contract, gap.write.collection) in members:
+            gaps[index] = replace(gap, may_predate_membership=True)
     return [gap for gap in gaps if gap.is_visible_to(node)]
 
 
@@ -72,6 +87,7 @@ def classify_gap(
     """Decide what becomes of a peer's gap, given the blocks that other holders have delivered, by number."""
     having = []
     silent = list(gap.store.partners)
+    awaits_response = False
     for holder in gap.store.holders:
         if holder == node:
             continue
@@ -80,9 +96,16 @@ def classify_gap(
             having.append(str(holder))
         elif block is None or not gap.is_visible_to(holder):
             silent.append(str(holder))
-    if having:
-        return GapVerdict(gap, "pending", tuple(having))
-    return GapVerdict(gap, "unconfirmed", tuple(silent)) if silent else GapVerdict(gap, "lost")
+            awaits_response = awaits_response or (block is None and holder.managed)
+    if having:  # a peer never shows us data from before it became a member, even after it has fetched it
+        return GapVerdict(gap, "unconfirmed" if gap.may_predate_membership else "pending", tuple(having))
+    return GapVerdict(gap, "unconfirmed", tuple(silent), awaits_response) if silent else GapVerdict(gap, "lost")
+
+
+def has_full_account(codes: Collection[str | None]) -> bool:
+    """Return whether a run whose notices have these codes has said what became of all private data that was at stake."""
+    has_verdict = any(code in codes for code in (COMPLETE, *CODES.values()))
+    return has_verdict and UNCHECKED not in codes and UNFINISHED not in codes
 
 
 def count_blocking_blocks(verdicts: Sequence[GapVerdict]) -> int:

@@ -66,6 +66,23 @@ def test_silent_node_keeps_its_backlog_without_progress():
     )
 
 
+def test_node_that_restarts_and_reports_no_block_keeps_its_backlog():
+    tracker = CatchUpTracker()
+    record(tracker, 0, 10, 1000)
+    tracker.record(5, {PEER: NodeReading(), ORDERER: NodeReading({"trade": 1000})})
+    assert [backlog.node for backlog in tracker.list_backlogs()] == [PEER]
+
+
+def test_usual_lag_does_not_use_up_the_catch_ups_that_count_as_progress():
+    tracker = CatchUpTracker()
+    for now in range(0, 150, 30):
+        record(tracker, now, 10 * now, 10 * now + 20)
+        record(tracker, now + 1, 10 * now + 10, 10 * now + 30)
+        record(tracker, now + 3, 10 * now + 30, 10 * now + 50)
+    record(tracker, 200, 1300, 9000)
+    assert record(tracker, 205, 1400, 9000)
+
+
 def test_node_that_responds_late_raises_the_target_at_once():
     tracker = CatchUpTracker()
     record(tracker, 0, 10, None)

@@ -13,6 +13,9 @@ from bevel_tui.network.services import list_private_stores
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.completeness import describe_gaps
 from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
+from bevel_tui.records.events import Notice
+from bevel_tui.views.deployment.run_results import collect_results
+from bevel_tui.views.state import RunView
 
 EITHER = "OR('makerMSP.peer','carrierMSP.peer')"
 CLUSTERS = {"maker": "east", "carrier": "west", "bank": "north"}
@@ -95,7 +98,28 @@ def test_data_is_lost_only_if_every_holder_has_responded_without_it(carrier_bloc
     maker, carrier, bank = stores[0].holders
     (gap,) = private_gaps.list_gaps(maker, stores, [PrivateBlock(20, (WRITE,))])
     responses = {carrier: {20: carrier_block}, bank: {20: bank_block} if bank_block else {}}
-    assert private_gaps.classify_gap(gap, maker, responses) == private_gaps.GapVerdict(gap, fate, sources)
+    awaits_response = fate == "unconfirmed"
+    expected = private_gaps.GapVerdict(gap, fate, sources, awaits_response)
+    assert private_gaps.classify_gap(gap, maker, responses) == expected
+
+
+def test_data_from_before_a_redefinition_does_not_stay_pending():
+    stores = list_private_stores(make_network(["maker", "carrier"]))
+    maker, carrier = stores[0].holders
+    definition = PrivateBlock(30, members=((("assets", "prices"), frozenset({"maker", "carrier"})),))
+    (gap,) = private_gaps.list_gaps(carrier, stores, [PrivateBlock(20, (WRITE,)), definition])
+    verdict = private_gaps.classify_gap(gap, carrier, {maker: {20: PrivateBlock(20)}})
+    assert (verdict.fate, verdict.awaits_response) == ("unconfirmed", False)
+
+
+@pytest.mark.parametrize(
+    ("codes", "is_listed"),
+    [((), True), (("private-data-complete",), False), (("private-data-lost", "catch-up-unfinished"), True)],
+)
+def test_the_summary_drops_the_forecast_once_the_peers_have_answered(codes, is_listed):
+    forecast = Notice(level="warning", text="at stake", code="private-data-at-stake", is_effect=True)
+    view = RunView(notices=[forecast, *(Notice(text=code, code=code) for code in codes)])
+    assert ("at stake" in collect_results(view).risks) == is_listed
 
 
 def test_a_later_member_says_nothing_about_earlier_data():

@@ -28,7 +28,7 @@ from bevel_tui.plan.observed.node_roles import (
 )
 from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, apply_to_each
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
-from bevel_tui.plan.observed.stored_positions import read_stored_positions
+from bevel_tui.plan.observed.stored_positions import read_known_positions
 from bevel_tui.plan.observed.stored_records import find_applied_network, read_backup_time
 from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import add_dependent_ids, list_rendered, map_needs, select_releases
@@ -258,8 +258,8 @@ def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadi
     last_blocks = []
     for copy in copies:
         is_restored = copy.is_returning and copy.volume == "restored"
-        positions = read_stored_positions(running, steps[copy.node.id]) if is_restored else None
-        last_blocks += [(channel, position.height - 1) for channel, position in (positions or {}).items()]
+        positions = read_known_positions(running, steps[copy.node.id]) if is_restored else {}
+        last_blocks += [(channel, position.height - 1) for channel, position in positions.items()]
     hashed = tuple(sorted({block for block in last_blocks if block[1] > 0}))
     readings: NodeReadings = {}
     for group in (other_ids, orderer_ids):

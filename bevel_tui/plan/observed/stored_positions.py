@@ -25,11 +25,10 @@ ANNOTATION = "bevel-tui.dev/chain-positions"
 Positions = Mapping[str, ChainPosition]
 
 
-def read_stored_positions(running: ObservedState, step: ReleaseStep, channel: str | None = None) -> Positions | None:
+def read_stored_positions(running: ObservedState, step: ReleaseStep, channel: str) -> Positions | None:
     """Return the positions in a node's volumes, or None if they are unknown or the node has no volume.
 
-    A caller that only needs one `channel` should name it. Otherwise, any unreadable chain makes the result None, because
-    a missing entry means that the node has no block of that chain.
+    The result is also None if `channel` is unreadable, because a missing entry means that the node has no block of it.
     """
     claims = _pair_recorded_positions(running, step)
     merged: dict[str, ChainPosition] = {}
@@ -37,9 +36,17 @@ def read_stored_positions(running: ObservedState, step: ReleaseStep, channel: st
         if positions is None:
             return None
         merged.update(positions)
-    if any(position.is_unreadable and channel in {name, None} for name, position in merged.items()):
+    if channel in merged and merged[channel].is_unreadable:
         return None
     return select_readable(merged) if claims else None
+
+
+def read_known_positions(running: ObservedState, step: ReleaseStep) -> Positions:
+    """Return the positions that are known in a node's volumes. The node may have further chains."""
+    known: dict[str, ChainPosition] = {}
+    for _, positions in pair_claim_positions(running, step):
+        known.update(positions or {})
+    return known
 
 
 def pair_claim_positions(running: ObservedState, step: ReleaseStep) -> list[tuple[KubeObject, Positions | None]]:

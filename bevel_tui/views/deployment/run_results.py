@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from bevel_tui.network.private_gaps import CODES
+from bevel_tui.network.private_gaps import AT_STAKE, CODES, has_full_account
 from bevel_tui.records.change_rows import RESTATED_EFFECTS
 from bevel_tui.records.events import LAST_COPY_DELETED, REMOVAL_LISTED, Notice
 from bevel_tui.views.state import RunView
@@ -40,6 +40,8 @@ def collect_results(view: RunView) -> RunResults:
 
 
 def _is_lasting(view: RunView, notice: Notice) -> bool:
+    if notice.code == AT_STAKE:  # the peers have since said what they are really missing
+        return not has_full_account({other.code for other in view.notices})
     if notice.step is None or notice.is_effect:
         return notice.code not in _OBSOLETE
     return view.command == "destroy" and notice.level == "warning"  # the step has left something behind

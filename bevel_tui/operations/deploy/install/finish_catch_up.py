@@ -15,7 +15,7 @@ from bevel_tui.clusters.nodes.node_control import restart_node
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.nodes.private_blocks import read_private_blocks
 from bevel_tui.network import private_gaps
-from bevel_tui.network.private_gaps import GapVerdict, PrivateGap
+from bevel_tui.network.private_gaps import COMPLETE, UNCHECKED, UNFINISHED, GapVerdict, PrivateGap
 from bevel_tui.network.services import list_ledger_nodes, list_private_stores
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.install.begin_catch_up import find_pods
@@ -25,29 +25,23 @@ from bevel_tui.plan.observed.catch_up_records import CatchUp, CatchUpRecord, bui
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.module_protocols import PrivateDataReader
-from bevel_tui.platforms.common.private_stores import PrivateBlock
+from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import KubeObject
 
-#: `Notice.code`: the peer has the private data of all blocks that it has downloaded
-COMPLETE = "private-data-complete"
-#: `Notice.code`: some of a peer's blocks were not checked for private data
-UNCHECKED = "private-data-unchecked"
-#: `Notice.code`: a peer keeps its temporary settings
-UNFINISHED = "catch-up-unfinished"
 _POLL_SECONDS = 5.0
 #: A peer that has fetched nothing for this long is stuck. It includes the time in which a restarted peer finds the others.
 _STALL_SECONDS = 60.0
-#: On a busy channel, a peer that has caught up can still be this many blocks behind.
-_USUAL_LAG = 15
 #: A peer that is downloading the ledger commits more blocks than this between two polls.
 _DOWNLOADED_BLOCKS = 15
 #: Only this many of a channel's newest blocks are checked, because each has to be downloaded.
 _MAX_CHECKED_BLOCKS = 50_000
 #: how many blocks are checked between two reports of progress
 _BLOCKS_PER_REPORT = 2_000
+#: how many blocks are downloaded at a time to see whether the peer has fetched their data
+_BLOCKS_PER_POLL = 100
 _BATCH_GROWTH = 10
 
 
@@ -78,6 +72,8 @@ class _CatchingUpPeer:
     catch_up: CatchUp
     #: the peer's newest block on each channel
     heights: dict[str, int] = field(default_factory=dict)
+    #: the block that it must reach on each channel, which was the newest when we first asked
+    goals: dict[str, int] = field(default_factory=dict)
 
     @property
     def node(self) -> LedgerNode:
@@ -99,14 +95,18 @@ class _CatchingUpPeer:
         channels = sorted({store.channel for store in list_private_stores(network) if self.node in store.holders})
         question = NewestBlocks(tuple(node.id for node in list_ledger_nodes(network)), network, self.ctx.plan)
         loop = asyncio.get_running_loop()
-        started = loop.time()
+        started = progressed_at = loop.time()
         while True:
             readings = await read_newest_blocks(self.ctx.clusters, question)
-            waited = loop.time() - started
-            doubts = [doubt for channel in channels if (doubt := self._check_height(channel, readings, waited))]
+            now = loop.time()
+            earlier = dict(self.heights)
+            doubts = [doubt for channel in channels if (doubt := self._check_height(channel, readings, now - started))]
             if not doubts:
                 return
-            if waited > _STALL_SECONDS:
+            if any(earlier.get(channel, 0) < min(self.heights[channel], goal) for channel, goal in self.goals.items()):
+                progressed_at = now
+                self.ctx.work.report_progress()
+            if now - progressed_at > _STALL_SECONDS:
                 raise _UnfinishedError(doubts[0])
             await asyncio.sleep(_POLL_SECONDS)
 
@@ -122,7 +122,8 @@ class _CatchingUpPeer:
         height = self.heights[channel] = heights.pop(self.node.id)
         if heights:
             newest = max(heights.values())
-            return f"{self.node} has block {height} of {newest} on {channel}." if height < newest - _USUAL_LAG else ""
+            goal = self.goals.setdefault(channel, newest)
+            return f"{self.node} has block {height} of {newest} on {channel}." if height < goal else ""
         # With no other node to ask, only its speed shows that a peer is downloading, and a busy channel looks the same.
         is_fast = earlier is None or height > earlier + _DOWNLOADED_BLOCKS
         return f"{self.node} is still downloading channel {channel}." if is_fast and waited < _STALL_SECONDS else ""
@@ -138,7 +139,7 @@ class _CatchingUpPeer:
         if not reports:
             text = f"{self.node} has the private data of all blocks that were checked."
             self.ctx.emit(Notice(cluster=self.node.cluster, text=text, code=COMPLETE))
-        if any(fate == "pending" for fate, _ in reports):
+        if any(fate == "pending" for fate, _ in reports) or any(verdict.awaits_response for verdict in verdicts):
             raise _UnfinishedError(f"{self.node} keeps trying. Check that it can reach those peers (bevel-tui check).")
 
     async def _find_gaps(self, channel: str) -> list[GapVerdict]:
@@ -164,18 +165,36 @@ class _CatchingUpPeer:
         loop = asyncio.get_running_loop()
         progressed_at = loop.time()
         while awaited := [verdict.gap for verdict in verdicts if verdict.fate != "lost"]:
-            if loop.time() - progressed_at > _STALL_SECONDS:
-                if not await self._enlarge_batch(private_gaps.count_blocking_blocks(verdicts)):
-                    break
-                progressed_at = loop.time()
             await asyncio.sleep(_POLL_SECONDS)
-            blocks = await self._read_own_blocks(channel, _list_blocks(awaited))
-            fetched = {gap.write for gap in awaited if gap.write not in blocks[gap.write.block].absent}
+            is_stalled = loop.time() - progressed_at > _STALL_SECONDS
+            fetched = await self._find_fetched(channel, awaited, check_all=is_stalled)
             verdicts = [verdict for verdict in verdicts if verdict.gap.write not in fetched]
             if fetched:
-                progressed_at = loop.time()
                 self._report_progress(f"{self.node} is fetching private data: {len(awaited) - len(fetched):,} left.")
+            elif not is_stalled:
+                continue
+            elif not await self._enlarge_batch(private_gaps.count_blocking_blocks(verdicts)):
+                break
+            progressed_at = loop.time()
         return verdicts
+
+    async def _find_fetched(self, channel: str, gaps: Sequence[PrivateGap], *, check_all: bool) -> set[PrivateWrite]:
+        """Return the writes that have arrived. Raises _UnfinishedError.
+
+        The peer fetches the newest blocks first. Unless `check_all` is set, the search therefore ends where nothing has
+        arrived, so that it doesn't compete with the peer's own downloads.
+        """
+        fetched: set[PrivateWrite] = set()
+        numbers = _list_blocks(gaps)
+        while numbers:
+            blocks = await self._read_own_blocks(channel, numbers[-_BLOCKS_PER_POLL:])
+            del numbers[-_BLOCKS_PER_POLL:]
+            writes = [gap.write for gap in gaps if gap.write.block in blocks]
+            arrived = [write for write in writes if write not in blocks[write.block].absent]
+            if not arrived and not check_all:
+                break
+            fetched.update(arrived)
+        return fetched
 
     async def _enlarge_batch(self, blocking_count: int) -> bool:
         """Restart the peer with a batch that gets further past the lost data. Return False if that cannot help."""

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
+from bevel_tui.network.private_gaps import AT_STAKE
 from bevel_tui.network.services import list_ledger_nodes, list_private_stores
 from bevel_tui.network.stop_rule import list_pauses
 from bevel_tui.plan.decide.proposal import Proposal
@@ -20,7 +21,7 @@ from bevel_tui.plan.observed.data_origins import find_backup_time
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.plan.observed.questions import NewestBlocks
-from bevel_tui.plan.observed.stored_positions import read_stored_positions
+from bevel_tui.plan.observed.stored_positions import read_known_positions
 from bevel_tui.plan.observed.stored_records import read_backup_time
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.module_protocols import PrivateDataReader
@@ -33,8 +34,6 @@ from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.enumerations import join_names
 
-#: `Effect.code`: no peer is known to have kept all of a collection's data
-AT_STAKE = "private-data-at-stake"
 #: On a busy channel, a running peer's height can differ from the others' by this many blocks.
 _USUAL_LAG = 10
 
@@ -107,7 +106,7 @@ def _describe_peer(proposal: Proposal, node: LedgerNode, step: ReleaseStep) -> _
         backup = max(map(find_backup_time, claims))
         if not backup:
             return _Peer(node, step, "new", state)
-    heights = {channel: position.height for channel, position in (read_stored_positions(running, step) or {}).items()}
+    heights = {channel: position.height for channel, position in read_known_positions(running, step).items()}
     is_older = bool(backup) and step.id not in proposal.current_copies
     return _Peer(node, step, "restored" if is_older else "kept", state, backup, heights)
 
