@@ -15,11 +15,13 @@ from bevel_tui.sandbox.ledgers.fabric.slow_nodes import IndexRebuilds
 from bevel_tui.tasks import run_tasks
 from tests.deployed import SPEED, with_deployed_copy
 from tests.faults.besu_scenarios import blocks
-from tests.faults.test_lost_quorum import SMALL, SPREAD, Disaster
+from tests.faults.disaster import Disaster
 from tests.sandbox.older_volumes import write_blocks
 
 pytestmark = pytest.mark.timeout(900)
 
+SMALL = str(Path(__file__).with_name("small.yaml"))
+SPREAD = str(Path(__file__).with_name("spread_orderers.yaml"))
 THREE = str(Path(__file__).with_name("three_organizations.yaml"))
 SHORT_LIMITS = {"timeout": IdleTimeout(80.0), "budgets": {"release": 60.0, "check": 60.0}}
 
