@@ -39,10 +39,17 @@ async def refuse_addition(operator, platform, role):
 
 
 async def follow(operator, remedy):
-    for line in remedy.splitlines():
-        if line.startswith("  "):
-            command = line.strip().replace("PUBLIC-KEY", operator.public_key)
-            await succeed(operator.run(f"{command} --yes" if command.startswith("bevel-tui") else command))
+    """Paste the remedy's commands, but deploy too early once, when only one node still has its claim."""
+    commands = [line.strip() for line in remedy.splitlines() if line.startswith("  ")]
+    deletions = [command for command in commands if " delete pvc " in command]
+    for line in sorted(commands, key=lambda command: (" deploy " in command, command == deletions[0])):
+        if len(deletions) > 1 and line == deletions[0] and operator.platform == "fabric":
+            refused = await operator.deploy()
+            assert refused.code == 2 and "would also start alpha/orderer1" in " ".join(refused.output.split()), (
+                refused.output
+            )
+        command = line.replace("PUBLIC-KEY", operator.public_key)
+        await succeed(operator.run(f"{command} --yes" if command.startswith("bevel-tui") else command))
     await succeed(operator.run(f"bevel-tui status {PRESET}"))
 
 

@@ -1,12 +1,13 @@
 """Refuse to start a node that has to download a ledger while the running nodes have different blocks.
 
 Such a node takes its blocks from whichever node it reaches first, so it may follow the branch that has to be given up.
-Only running nodes are compared. The repair therefore passes: once one branch's nodes are stopped, the rest agree.
+The running nodes are compared, and so are the stopped ones that the run would start, if a backup has read their last
+block. The repair therefore passes: once one branch's nodes are stopped and have no volumes, the rest agree.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from bevel_tui.network.ledger_forks import find_divergences
@@ -17,7 +18,8 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import ObservedState, select_each
-from bevel_tui.plan.observed.questions import ComparedBlocks
+from bevel_tui.plan.observed.questions import ComparedBlocks, NewestBlocks
+from bevel_tui.plan.observed.stored_positions import read_known_positions
 from bevel_tui.plan.observed.stored_records import read_backup_time
 from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import select_releases
@@ -28,6 +30,7 @@ from bevel_tui.records.effects import Effect
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.text.shell import kubectl
 
 
 def list_additions_to_forks(proposal: Proposal) -> list[Effect]:
@@ -45,10 +48,12 @@ def list_additions_to_forks(proposal: Proposal) -> list[Effect]:
     steps = {step.id: step for step in select_releases(proposal.former_steps) if running.is_own(step)}
     nodes = [node for node in list_ledger_nodes(facts.applied) if node.role in reader.PORTS and node.id in steps]
     ready = select_each(lambda node: _is_ready(running, steps[node.id]), nodes)
-    if len(ready) < 2:
-        return []
     former_plan = replace(proposal.plan, steps=proposal.former_steps)
-    hashes = running.answer(ComparedBlocks(tuple(ready), facts.applied, former_plan))
+    hashes = running.answer(ComparedBlocks(tuple(ready), facts.applied, former_plan)) if len(ready) > 1 else {}
+    planned_ids = {step.id for step in proposal.plan.steps}
+    stopped = [node for node in nodes if node not in ready and node.id in planned_ids]
+    stopped = [node for node in stopped if node.organization not in proposal.command.left_alone]
+    question = NewestBlocks(tuple(node.id for node in ready), facts.applied, former_plan)
     effects = []
     for channel, candidates in downloads.items():
         holders = hashes.get(channel, {})
@@ -56,7 +61,29 @@ def list_additions_to_forks(proposal: Proposal) -> list[Effect]:
         divergences = find_divergences(holders)
         if newcomers and divergences:
             effects.append(_describe_addition(proposal, newcomers, divergences[0].describe(channel)))
+        elif newcomers and ready:
+            downloading_ids = {node.id for node in candidates}
+            resumed = {node: steps[node.id] for node in stopped if node.id not in downloading_ids}
+            diverged = _find_diverged_volume(running, question, channel, resumed)
+            if diverged is not None:
+                effects.append(_describe_resumption(proposal, newcomers, diverged, resumed[diverged]))
     return effects
+
+
+def _find_diverged_volume(
+    running: ObservedState, question: NewestBlocks, channel: str, stopped: Mapping[LedgerNode, ReleaseStep]
+) -> LedgerNode | None:
+    """Return a stopped node whose last block is known to differ from that of the running voters."""
+    for node, step in stopped.items():
+        position = read_known_positions(running, step).get(channel)
+        if position is None or not position.last_hash or position.height < 2:
+            continue
+        block = position.height - 1
+        readings = running.answer(replace(question, hashed=((channel, block),)))
+        hashes = {own[channel].hashes.get(block) for own in readings.values() if channel in own} - {None}
+        if hashes and position.last_hash not in hashes:
+            return node
+    return None
 
 
 def _list_downloads(proposal: Proposal, applied: Network, roles: Collection[str]) -> dict[str, list[LedgerNode]]:
@@ -97,11 +124,7 @@ def _needs_blocks(running: ObservedState, step: ReleaseStep, *, has_channels: bo
     if not has_channels:  # a node on a replaced volume has already downloaded blocks by itself
         return False
     # a complete deployment marks keys and claims together, so unmarked claims are newer
-    return not any(map(_is_marked, claims)) and any(map(_is_marked, map(KubeObject, namespace.secrets)))
-
-
-def _is_marked(obj: KubeObject) -> bool:
-    return bool(fingerprints.read_mark(obj)[0])
+    return not any(map(fingerprints.is_marked, claims)) and any(map(fingerprints.is_marked, namespace.secrets))
 
 
 def _is_ready(running: ObservedState, step: ReleaseStep) -> bool:
@@ -123,3 +146,17 @@ def _describe_addition(proposal: Proposal, nodes: list[LedgerNode], fork: str) -
         organization=first.organization,
         words={"remedy": bevel_tui_command(proposal.network.name, "diagnose").bind(access).render()},
     )
+
+
+def _describe_resumption(
+    proposal: Proposal, nodes: list[LedgerNode], diverged: LedgerNode, step: ReleaseStep
+) -> Effect:
+    fork = (
+        f"this run would also start {diverged}, whose volume is on another branch than the running nodes. If you are "
+        "repairing that node, delete its claims first"
+    )
+    effect = _describe_addition(proposal, nodes, fork)
+    prefix = kubectl(proposal.running.clusters[diverged.cluster].context, diverged.namespace)
+    start = f"{prefix} scale statefulset {list_ledger_sets(step)[0].name} --replicas=1"
+    wait = f"{prefix} rollout status statefulset {list_ledger_sets(step)[0].name}"
+    return replace(effect, words={"remedy": f"{start} && {wait} && {effect.words['remedy']}"})

@@ -134,6 +134,11 @@ def read_mark(obj: Object) -> tuple[str, Fingerprint]:
         return "", {}
 
 
+def is_marked(obj: Object) -> bool:
+    """Return whether a complete deployment has marked a Secret or claim as its own."""
+    return bool(read_mark(obj)[0])
+
+
 def select_permanent_entries(secret: KubeObject) -> dict[str, str]:
     """Return a Secret's data without its certificates, which a renewal changes."""
     return {key: text for key, text in secret.data.items() if not _is_renewable(base64.b64decode(text))}

@@ -30,7 +30,7 @@ from bevel_tui.platforms.common.private_stores import PrivateStore
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
-from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.enumerations import join_names
 
@@ -102,17 +102,13 @@ def _describe_peer(proposal: Proposal, node: LedgerNode, step: ReleaseStep) -> _
     backup = max(map(read_backup_time, claims))
     # A complete deployment marks keys and claims together, so these claims are newer than the last one.
     secrets = running.namespace(step.cluster, step.namespace).secrets
-    if not backup and not all(map(_is_marked, claims)) and any(map(_is_marked, secrets)):
+    if not backup and not all(map(fingerprints.is_marked, claims)) and any(map(fingerprints.is_marked, secrets)):
         backup = max(map(find_backup_time, claims))
         if not backup:
             return _Peer(node, step, "new", state)
     heights = {channel: position.height for channel, position in read_known_positions(running, step).items()}
     is_older = bool(backup) and step.id not in proposal.current_copies
     return _Peer(node, step, "restored" if is_older else "kept", state, backup, heights)
-
-
-def _is_marked(obj: Object) -> bool:
-    return bool(fingerprints.read_mark(obj)[0])
 
 
 def _read_state(running: ObservedState, step: ReleaseStep) -> Literal["ready", "unready", "stopped"]:
