@@ -13,9 +13,9 @@ from functools import partial
 from bevel_tui.network.membership import list_memberships
 from bevel_tui.plan.decide.equal_copies import ChainTransfer, plan_transfers, predict_positions
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.recovery.bft_rule import check_bft_start
+from bevel_tui.plan.decide.recovery.bft_rule import check_bft_start, count_fewest_validators
 from bevel_tui.plan.decide.recovery.known_ledger import KnownLedger
-from bevel_tui.plan.decide.recovery.raft_rule import check_raft_start
+from bevel_tui.plan.decide.recovery.raft_rule import check_raft_start, follows_former_consenters
 from bevel_tui.plan.decide.start_verdict import LedgerCopy, RunState, StartVerdict, VolumeState
 from bevel_tui.plan.observed import fingerprints, volume_marks
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
@@ -58,6 +58,8 @@ class _ChannelVoters:
 
     service: Service
     former: tuple[NodeQuorum, ...]
+    #: see `KnownLedger`
+    unrecorded_quorum: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,7 +111,9 @@ def check_voter_starts(proposal: Proposal, *, may_await_block: bool = True) -> V
         holders += _list_outsiders(facts, service)
         if not has_run:  # the other nodes may not exist yet
             holders = [copy for copy in holders if copy.block is not None or copy.node in service.quorum.parts]
-        ledger = KnownLedger(service, holders, voters.former, has_heights=has_heights)
+        ledger = KnownLedger(
+            service, holders, voters.former, has_heights=has_heights, unrecorded_quorum=voters.unrecorded_quorum
+        )
         if service.channel:
             verdicts.append(check_raft_start(ledger))
         else:
@@ -305,7 +309,10 @@ def _list_channel_voters(
         former = [_build_quorum(membership, nodes, sorted(each)) for each in earlier_names if each]
         former = [each for each in former if set(each.parts) != set(quorum.parts)]
         service = Service("consensus", membership.service, quorum, membership.subject)
-        channels.append(_ChannelVoters(service, tuple(former)))
+        fewest = 0
+        if membership.former is None and former:  # only the founders are known
+            fewest = count_fewest_validators(list(former[0].list_nodes()), list(quorum.list_nodes()))
+        channels.append(_ChannelVoters(service, tuple(former), membership.count_needed(fewest) if fewest else 0))
     return channels
 
 
@@ -392,13 +399,16 @@ def _add_figures(proposal: Proposal, voters: _ChannelVoters, figures: LedgerMetr
     """Add what a running node reports. Only an orderer tells how many voters it follows."""
     metrics = platform(proposal.network.platform.type).checks().node_metrics(proposal.network)
     pause = metrics.longest_pause if metrics else 0.0
+    is_outdated = None
+    if figures.voters is not None:
+        is_outdated = follows_former_consenters(figures.voters, voters.service.quorum, voters.former)
     return replace(
         copy,
         state="running",
         block=figures.height,
         has_leader=figures.has_leader,
         hashes=tuple(figures.hashes.items()),
-        is_outdated=None if figures.voters is None else figures.voters != len(voters.service.quorum.parts),
+        is_outdated=is_outdated,
         is_stalled=figures.block_age is not None and figures.block_age > pause + _CLOCK_TOLERANCE,
     )
 

@@ -194,6 +194,14 @@ def test_the_records_of_a_backup_show_whether_a_founder_has_seen_the_others_join
     assert list_dangers(world) == dangers
 
 
+def test_later_validators_of_a_grown_chain_start_one_at_a_time():
+    world = grow("only-validator", validators=6)
+    world.forget("old", lambda ref: ref.kind == CLAIM and ref.name.endswith(("-2-0", "-3-0")))
+    (verdict,) = check_voter_starts(world.propose(world.network)).verdicts
+    assert verdict.danger is None
+    assert [voter.node.release for stage in verdict.stages for voter in stage.voters] == ["validator-3"]
+
+
 def test_a_founder_needs_no_consent_once_it_gets_the_chain_of_a_stopped_member():
     world = grow("only-validator", validators=4)
     world.forget("old", lambda ref: ref.kind in {CLAIM, "StatefulSet"} and "validator-1" in ref.name)

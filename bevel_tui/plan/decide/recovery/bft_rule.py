@@ -4,7 +4,8 @@ Three properties of these chains shape this rule:
 
 - A validator downloads blocks from any node, even without a quorum. So validators can start in stages that are too
   small to commit a block, and each stage catches up before the next one starts.
-- A validator follows the validators that its own last block names. An empty one starts with those of the genesis.
+- A validator follows the validators that its own last block names. An empty one starts with those of the genesis, and
+  passes through every later set while it downloads. Only the first set and today's are recorded.
 - The chain produces blocks while it is idle. A new block proves that a quorum has all earlier ones, even if we may not
   ask its validators.
 """
@@ -24,6 +25,7 @@ from bevel_tui.plan.decide.start_verdict import (
     find_highest,
     sort_by_height,
 )
+from bevel_tui.platforms.common.quorums import LedgerNode
 
 
 def check_bft_start(ledger: KnownLedger, *, may_await_block: bool = True) -> StartVerdict:
@@ -59,12 +61,22 @@ def check_bft_start(ledger: KnownLedger, *, may_await_block: bool = True) -> Sta
     return replace(verdict, danger=danger, holders=tuple(holders))
 
 
+def count_fewest_validators(founders: Collection[LedgerNode], current: Collection[LedgerNode]) -> int:
+    """Return the size of the smallest set of validators between the genesis and today's, or 0 if there was none.
+
+    Validators are voted in and out one at a time. This assumes that the chain never had fewer than at one of its ends.
+    """
+    if not founders or len(set(founders) ^ set(current)) <= 1:
+        return 0
+    if set(founders) < set(current):
+        return len(founders) + 1
+    return min(len(founders), len(current))
+
+
 def _plan_stages(
     ledger: KnownLedger, target: int, *, may_await_block: bool
 ) -> tuple[list[StartStage], list[LedgerCopy]]:
     """Return the stages, and the nodes whose blocks a quorum may lack in spite of them."""
-    # Validators were voted in one at a time, so a downloading node passes through electorates that are not recorded.
-    # None of them had a smaller quorum than the smallest that is.
     smallest_quorum = min(electorate.needed for electorate in (ledger.current, *ledger.former))
     size = max(smallest_quorum - 1, 1)
     members = [copy for copy in ledger.copies if copy not in ledger.voters and copy.state != "stopped"]

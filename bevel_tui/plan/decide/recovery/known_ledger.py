@@ -36,6 +36,8 @@ class Electorate(NamedTuple):
 class KnownLedger:
     """What is known about one channel. `copies` is in installation order, and `former` has its earlier voters.
 
+    If the ledger has also had voters that nobody recorded, `unrecorded_quorum` is the fewest that it may have needed.
+
     In the methods, `started` are the voters that take part, and `synced` are the nodes that a stage has waited for.
     Each of those has block `target`, and every block that any other of them had.
     """
@@ -47,12 +49,16 @@ class KnownLedger:
         former: Sequence[NodeQuorum] = (),
         *,
         has_heights: bool = True,
+        unrecorded_quorum: int = 0,
     ) -> None:
         self.service = service
         self.copies = tuple(copies)
         self.has_heights = has_heights
         self.current = self._build_electorate(service.quorum)
         self.former = [self._build_electorate(quorum) for quorum in former]
+        self.has_unrecorded_voters = bool(unrecorded_quorum)
+        if unrecorded_quorum:  # any of today's voters may have been among them
+            self.former.append(self.current._replace(needed=unrecorded_quorum))
         self.voters = [copy for copy in copies if copy in self.current.members]
         #: the voters that the rules may delay or refuse
         self.returning = [voter for voter in self.voters if voter.is_returning]
@@ -131,6 +137,8 @@ class KnownLedger:
         working = set(known).intersection(self.present)
         electorates = [self.current]
         if all(voter.is_outdated is not False for voter in working):
+            if self.has_unrecorded_voters:
+                return False
             electorates += self.former
         return all(len(working & electorate.members) >= electorate.needed for electorate in electorates)
 

@@ -24,6 +24,7 @@ from bevel_tui.plan.decide.start_verdict import (
     find_highest,
     sort_by_height,
 )
+from bevel_tui.platforms.common.quorums import NodeQuorum
 
 
 def check_raft_start(ledger: KnownLedger) -> StartVerdict:
@@ -91,6 +92,13 @@ def check_raft_start(ledger: KnownLedger) -> StartVerdict:
     if blocked:
         return replace(verdict, danger="unknown-height", holders=tuple(dict.fromkeys(blocked)))
     return verdict
+
+
+def follows_former_consenters(count: int, current: NodeQuorum, former: Sequence[NodeQuorum]) -> bool | None:
+    """Return whether a running orderer that reports `count` consenters is outdated, or None if that does not tell."""
+    if count != len(current.parts):
+        return True
+    return None if any(len(quorum.parts) == count for quorum in former) else False
 
 
 def _has_later_survivor(ledger: KnownLedger, restored: LedgerCopy) -> bool:

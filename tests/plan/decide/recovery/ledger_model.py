@@ -9,7 +9,8 @@ The model assumes the following, and proves nothing about a world in which one o
 1. No node lies, and all copies are prefixes of one chain. Diverged copies are compared by hash, outside this model.
 2. A voter that has kept its volume has every block that it voted for. An orderer's height stands for its Raft log.
 3. No further volume is lost, and no stopped node starts, while the run is in progress.
-4. The voters have changed at most once. The new ones have committed a block since, and those that left stay down.
+4. The voters have changed at most twice. Each new set has committed a block, and those that left stay down. No set was
+   smaller than both the first and the last.
 5. An empty orderer joins from the last configuration block of any one other orderer, or else from block 0. The
    orderers of adopted organizations always join from block 0, which only `test_start_rules` covers.
 6. A backup copies peers before orderers. Where heights cannot be read, a copy is never ahead of one with the same or a
@@ -26,7 +27,7 @@ from collections.abc import Iterable, Sequence
 from itertools import combinations
 from typing import NamedTuple
 
-#: the block that changed the voters. Heights are ten apart, which leaves room for new blocks
+#: the block that last changed the voters. Heights are ten apart, which leaves room for new blocks
 CHANGE = 20
 
 
@@ -53,14 +54,18 @@ class Ledger(NamedTuple):
     """The rules of a ledger. Nodes are identified by their index in the world."""
 
     current: Electorate
-    former: Electorate | None = None
+    #: the earlier voters, oldest first, each with the block that replaced them
+    former: Sequence[tuple[Electorate, int]] = ()
     #: whether only voters pass on blocks, as in Raft
     has_leader: bool = False
     joins_from_genesis: bool = False
 
     def find_electorate(self, height: int) -> Electorate:
         """Return the voters that a node at `height` follows."""
-        return self.former if self.former is not None and height < CHANGE else self.current
+        for electorate, end in self.former:
+            if height < end:
+                return electorate
+        return self.current
 
 
 class Stage(NamedTuple):
@@ -79,8 +84,8 @@ class Start(NamedTuple):
 def is_possible(ledger: Ledger, world: Sequence[Node]) -> bool:
     """Return whether a quorum can have voted for each block, given the intact voters that lack it."""
     committed = [(ledger.current, max(node.height for node in world))]
-    if ledger.former is not None:
-        committed += [(ledger.former, CHANGE), (ledger.current, CHANGE)]
+    for electorate, end in ledger.former:
+        committed += [(electorate, end), (ledger.find_electorate(end), end)]
     for electorate, block in committed:
         absent = [index for index in electorate.members if world[index].is_intact and world[index].height < block]
         if electorate.size - len(absent) < electorate.needed:
@@ -123,9 +128,10 @@ def _play(
     joining = [index for index in starting if world[index].needs_join]
     running = [*running, *starting]
     sources = [heights[index] for index in running if index in ledger.current.members and index not in joining]
-    if ledger.former is not None and not ledger.joins_from_genesis and min(sources, default=0) >= CHANGE:
+    configurations = [end for _, end in ledger.former if end <= min(sources, default=0)]
+    if configurations and not ledger.joins_from_genesis:
         for index in joining:
-            heights[index] = CHANGE
+            heights[index] = configurations[-1]
     fork = _find_stale_quorum(ledger, heights, running)
     if fork or not start.stages:
         return fork
@@ -169,7 +175,7 @@ def _find_stale_quorum(ledger: Ledger, heights: list[int], running: list[int]) -
     """Describe running voters that can all be at one height below the newest block, and form a quorum there."""
     newest = max(heights)
     reach = _find_reach(ledger, heights, running)
-    for height in {*heights, CHANGE}:
+    for height in {*heights, *(end for _, end in ledger.former)}:
         if height >= newest or height > reach:
             continue
         electorate = ledger.find_electorate(height)

@@ -3,7 +3,7 @@
 A *sight* is what a rule can see of one node, and stands for all the true states that look the same. The check gives a
 rule each multiset of sights. If the rule needs no consent, no world behind those sights may fork.
 
-    python -m tests.plan.decide.recovery.small_worlds 6    # six voters; this takes several minutes
+    python -m tests.plan.decide.recovery.small_worlds 6    # six voters; this takes about two minutes
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import chain, combinations_with_replacement, groupby, product
 from typing import NamedTuple
 
-from bevel_tui.plan.decide.recovery.bft_rule import check_bft_start
+from bevel_tui.plan.decide.recovery.bft_rule import check_bft_start, count_fewest_validators
 from bevel_tui.plan.decide.recovery.known_ledger import KnownLedger
-from bevel_tui.plan.decide.recovery.raft_rule import check_raft_start
+from bevel_tui.plan.decide.recovery.raft_rule import check_raft_start, follows_former_consenters
 from bevel_tui.plan.decide.start_verdict import LedgerCopy
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from tests.plan.decide.recovery import ledger_model
@@ -106,7 +106,10 @@ BLIND_HOLDERS = ((), (running(None),), (restored(None),), (restored(None, "tuesd
 
 
 class Family(NamedTuple):
-    """The worlds with `size` voters. If they have changed, `founders` were there before, and `departed` have left."""
+    """The worlds with `size` voters. If they have changed, `founders` were there before, and `departed` have left.
+
+    If they have changed twice, there were `middle` voters in between, from block 10.
+    """
 
     kind: str
     size: int
@@ -114,26 +117,34 @@ class Family(NamedTuple):
     holders: Sequence[Sequence[Sight]] = FEW_HOLDERS
     founders: int = 0
     departed: int = 0
+    middle: int = 0
 
     def __str__(self) -> str:
         change = f"-from-{self.founders}+{self.departed}" if self.founders else ""
-        return f"{self.kind}-{self.size}{change}"
+        via = f"-via-{self.middle}" if self.middle else ""
+        return f"{self.kind}-{self.size}{change}{via}"
 
     def build_ledger(self) -> Ledger:
         count_needed = QUORUMS[self.kind]
         current = Electorate(frozenset(range(self.size)), self.size, count_needed(self.size))
         earlier = self.founders + self.departed
-        former = Electorate(frozenset(range(self.founders)), earlier, count_needed(earlier)) if self.founders else None
+        former = []
+        if self.founders:
+            founders = Electorate(frozenset(range(self.founders)), earlier, count_needed(earlier))
+            former.append((founders, 10 if self.middle else CHANGE))
+        if self.middle:
+            former.append((Electorate(frozenset(range(self.middle)), self.middle, count_needed(self.middle)), CHANGE))
         return Ledger(current, former, has_leader=self.kind == "raft")
 
     def list_views(self) -> Iterator[tuple[Sight, ...]]:
         """Yield the sights of all nodes, voters first, for each start of a voter on lost data."""
-        founders = combinations_with_replacement(self.sights, self.founders)
-        others = combinations_with_replacement(self.sights, self.size - self.founders)
-        for early, late in product(founders, others):
-            if any(sight.state == "starting" and sight.volume != "kept" for sight in (*early, *late)):
+        joined = max(self.middle, self.founders)
+        counts = (self.founders, joined - self.founders, self.size - joined)
+        for groups in product(*(combinations_with_replacement(self.sights, count) for count in counts)):
+            voters = tuple(chain.from_iterable(groups))
+            if any(sight.state == "starting" and sight.volume != "kept" for sight in voters):
                 for holders in self.holders:
-                    yield (*early, *late, *holders)
+                    yield (*voters, *holders)
 
 
 def list_families(size: int) -> list[Family]:
@@ -155,6 +166,8 @@ def list_families(size: int) -> list[Family]:
         for founders, departed in sorted(changes - {(size, 0)}):
             if founders > 0:
                 families.append(Family(kind, size, changing, changing_holders, founders, departed))
+        if size in {3, 4}:  # growth from one voter in two steps
+            families.append(Family(kind, size, FEW, ((), (HIDDEN,)), founders=1, middle=size - 1))
     return families
 
 
@@ -167,9 +180,30 @@ def _make_node(index: int, is_own: bool = True) -> LedgerNode:
 
 
 @functools.cache
-def _describe(kind: str, index: int, sight: Sight, is_voter: bool, is_sole_founder: bool) -> LedgerCopy:
-    # An orderer's files and metrics show its consenters. For a validator, only the records of a backup can tell.
-    is_dated = sight.is_dated and sight.block and is_voter and (kind == "raft" or sight.volume == "restored")
+def _list_quorums(family: Family, owners: tuple[bool, ...]) -> tuple[NodeQuorum, list[NodeQuorum], int]:
+    """Return the current quorum, the recorded former ones, and the product's bound for the unrecorded ones."""
+    count_needed = QUORUMS[family.kind]
+    nodes = tuple(_make_node(index, is_own) for index, is_own in enumerate(owners))
+    founders = (*nodes[: family.founders], *(_make_node(-1 - index) for index in range(family.departed)))
+    recorded = (founders, nodes[: family.middle]) if family.kind == "raft" else (founders,)
+    former = [NodeQuorum(count_needed(len(earlier)), earlier) for earlier in recorded if earlier]
+    fewest = 0 if family.kind == "raft" else count_fewest_validators(founders, nodes)
+    return NodeQuorum(count_needed(family.size), nodes), former, count_needed(fewest) if fewest else 0
+
+
+@functools.cache
+def _describe(family: Family, index: int, sight: Sight) -> LedgerCopy:
+    is_voter = index < family.size
+    # A running orderer only reports the number of its consenters, and a stopped one's files name them. For a validator,
+    # only the records of a backup can tell.
+    is_outdated = None
+    if family.founders and is_voter and sight.is_dated and sight.block:
+        if family.kind == "raft" and sight.state == "running":
+            current, former, _ = _list_quorums(family, (True,) * family.size)
+            count = family.build_ledger().find_electorate(sight.block).size
+            is_outdated = follows_former_consenters(count, current, former)
+        elif family.kind == "raft" or sight.volume == "restored":
+            is_outdated = sight.block < CHANGE
     return LedgerCopy(
         _make_node(index, sight.is_own),
         sight.volume,
@@ -177,25 +211,19 @@ def _describe(kind: str, index: int, sight: Sight, is_voter: bool, is_sole_found
         sight.block,
         backup=sight.backup,
         position=sight.block,
-        is_outdated=sight.block < CHANGE if is_dated else None,
-        needs_join=kind == "raft" and is_voter and sight.volume == "empty",
-        is_sole_founder=is_sole_founder,
+        is_outdated=is_outdated,
+        needs_join=family.kind == "raft" and is_voter and sight.volume == "empty",
+        is_sole_founder=family.kind == "bft" and family.founders + family.departed == 1 and index == 0,
     )
 
 
 def ask_rule(family: Family, view: Sequence[Sight], ledger_type: type[KnownLedger] = KnownLedger) -> Start | None:
     """Return the start that the rule permits without consent, if there is one."""
-    has_sole_founder = family.kind == "bft" and family.founders + family.departed == 1
-    copies = []
-    for index, sight in enumerate(view):
-        seen = sight if family.founders else sight._replace(is_dated=False)
-        copies.append(_describe(family.kind, index, seen, index < family.size, has_sole_founder and index == 0))
-    count_needed = QUORUMS[family.kind]
-    nodes = tuple(copy.node for copy in copies[: family.size])
-    earlier = (*nodes[: family.founders], *(_make_node(-1 - index) for index in range(family.departed)))
-    former = [NodeQuorum(count_needed(len(earlier)), earlier)] if earlier else []
-    service = Service("consensus", "the ledger", NodeQuorum(count_needed(family.size), nodes))
-    ledger = ledger_type(service, copies, former, has_heights=family.kind != "blind")
+    shape = family._replace(sights=(), holders=())  # a cheap key for the caches
+    copies = [_describe(shape, index, sight) for index, sight in enumerate(view)]
+    current, former, unrecorded = _list_quorums(shape, tuple(sight.is_own for sight in view[: family.size]))
+    service = Service("consensus", "the ledger", current)
+    ledger = ledger_type(service, copies, former, has_heights=family.kind != "blind", unrecorded_quorum=unrecorded)
     verdict = check_raft_start(ledger) if family.kind == "raft" else check_bft_start(ledger)
     if verdict.danger:
         return None
@@ -227,7 +255,7 @@ def list_worlds(family: Family, view: Sequence[Sight], start: Start) -> Iterator
 
     def classify(index):
         places = [(index in stage.voters, index in stage.awaited) for stage in start.stages]
-        return view[index], index < family.size, index < family.founders, places
+        return view[index], index < family.size, index < family.founders, index < family.middle, places
 
     # With no height in sight and no stages, all that matters is whether a node has the newest block.
     heights = (0, HEIGHTS[-1]) if family.kind == "blind" else HEIGHTS

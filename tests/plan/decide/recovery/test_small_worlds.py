@@ -47,6 +47,13 @@ class HiddenSurvivors(KnownLedger):
         return [holder for holder in super().list_missed_holders(visible, *arguments) if holder not in hidden]
 
 
+class RecordedVotersOnly(KnownLedger):
+    """Ignores the validators that a chain had between the genesis and today."""
+
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **{**options, "unrecorded_quorum": 0})
+
+
 def list_views(forks):
     return [fork.split("[")[1].removesuffix("] at ") for fork in forks]
 
@@ -65,6 +72,12 @@ def test_the_check_finds_hidden_validators_that_count_as_survivors():
     family = Family("bft", 6, (EMPTY, running(10), HIDDEN), [()])
     forks = list_forks(family, partial(ask_rule, ledger_type=HiddenSurvivors))
     assert describe(EMPTY, EMPTY, running(10), running(10), HIDDEN, HIDDEN) in list_views(forks)
+
+
+def test_the_check_finds_a_quorum_of_validators_that_were_never_recorded():
+    family = Family("bft", 4, (running(20), restored(10)), [()], founders=1, middle=3)
+    forks = list_forks(family, partial(ask_rule, ledger_type=RecordedVotersOnly))
+    assert describe(running(20), restored(10), restored(10), running(20)) in list_views(forks)
 
 
 def test_the_check_finds_an_orderer_that_rejoins_from_block_0():
@@ -100,6 +113,13 @@ EVERYDAY = {
     "one operator with a token and a member": (Family("bft", 4), (EMPTY, HIDDEN, HIDDEN, HIDDEN, UP)),
     "one operator with a token loses its cluster": (Family("bft", 6), (EMPTY, EMPTY, *[HIDDEN] * 4, EMPTY)),
     "two founders of four lose their volumes after growth": (Family("bft", 6, founders=4), (EMPTY, EMPTY, *[UP] * 4)),
+    "a later validator loses its volume after growth": (Family("bft", 4, founders=1), (UP, EMPTY, UP, UP, HIDDEN)),
+    "two later validators are restored after growth": (Family("bft", 4, founders=1, middle=3), (UP, OLD, OLD, UP)),
+    "one operator with a token after growth": (Family("bft", 6, founders=4), (EMPTY, UP, *[HIDDEN] * 4)),
+    "an orderer loses its volume after a replacement": (
+        Family("raft", 3, founders=2, departed=1),
+        (EMPTY, UP, UP, HIDDEN),
+    ),
     "one of four stewards loses its volume": (Family("blind", 4), (EMPTY, *[running(None)] * 3)),
     "all stewards are restored from one backup": (Family("blind", 4), (restored(None),) * 4),
 }
