@@ -38,19 +38,14 @@ async def refuse_addition(operator, platform, role):
     return grown
 
 
-async def follow(operator, remedy):
-    """Paste the remedy's commands, but deploy too early once, when only one node still has its claim."""
-    commands = [line.strip() for line in remedy.splitlines() if line.startswith("  ")]
-    deletions = [command for command in commands if " delete pvc " in command]
-    for line in sorted(commands, key=lambda command: (" deploy " in command, command == deletions[0])):
-        if len(deletions) > 1 and line == deletions[0] and operator.platform == "fabric":
-            refused = await operator.deploy()
-            assert refused.code == 2 and "would also start alpha/orderer1" in " ".join(refused.output.split()), (
-                refused.output
-            )
+def list_commands(remedy):
+    return [line.strip() for line in remedy.splitlines() if line.startswith("  ")]
+
+
+async def paste(operator, commands):
+    for line in commands:
         command = line.replace("PUBLIC-KEY", operator.public_key)
         await succeed(operator.run(f"{command} --yes" if command.startswith("bevel-tui") else command))
-    await succeed(operator.run(f"bevel-tui status {PRESET}"))
 
 
 def branch_off(world, node, first, last):
@@ -87,7 +82,13 @@ async def repair_forked_orderer(operator):
     assert refused.code == 2 and "alpha/peer0 would download the ledger" in refused.output, refused.output
     await succeed(operator.run(delete_claim("datadir-couchdb")))
 
-    await follow(operator, fork["remedy"])
+    *preparations, deployment = list_commands(fork["remedy"])
+    forgotten = next(command for command in preparations if " delete pvc " in command and "orderer1" in command)
+    await paste(operator, [command for command in preparations if command != forgotten])
+    refused = await operator.deploy()
+    assert refused.code == 2 and "would also start alpha/orderer1" in " ".join(refused.output.split()), refused.output
+    await paste(operator, [forgotten, deployment])
+    await succeed(operator.run(f"bevel-tui status {PRESET}"))
 
     disks = operator.world.ledger(Ledgers).disks
     nodes = [*find_nodes(operator.world, "orderernode"), *find_nodes(operator.world, "peernode")]
@@ -114,7 +115,8 @@ async def repair_forked_member(operator):
     fork = await find_fork(operator)
     assert "is the first that differs" in fork["cause"]
     grown = await refuse_addition(operator, operator.platform, "members")
-    await follow(operator, fork["remedy"])
+    await paste(operator, list_commands(fork["remedy"]))
+    await succeed(operator.run(f"bevel-tui status {PRESET}"))
     operator.write_preset(grown, "the fork is repaired")
     await succeed(operator.deploy())
 

@@ -161,16 +161,12 @@ def _classify_volume(proposal: Proposal, step: ReleaseStep) -> VolumeState:
         return "restored"
     if any(CATCHING_UP in claim.annotations for claim in claims):
         return "replaced"
-    if any(map(_is_marked, claims)):
+    if any(map(fingerprints.is_marked, claims)):
         return "kept"
     # a complete deployment marks keys and claims together, so these claims are newer
-    if any(map(_is_marked, map(KubeObject, running.namespace(step.cluster, step.namespace).secrets))):
+    if any(map(fingerprints.is_marked, map(KubeObject, running.namespace(step.cluster, step.namespace).secrets))):
         return "empty" if all(map(_is_blank, claims)) else "replaced"
     return "replaced" if any(_is_join_lost(running, join, step) for join in _list_joins(proposal, step)) else "kept"
-
-
-def _is_marked(obj: KubeObject) -> bool:
-    return bool(fingerprints.read_mark(obj)[0])
 
 
 def _is_blank(claim: KubeObject) -> bool:
@@ -247,7 +243,7 @@ def _has_ledger_run(proposal: Proposal, facts: PermanentFacts, steps: Mapping[Le
     if facts.is_complete or facts.completed or any(each.founding_backup for each in running.records.values()):
         return True
     claims = [claim for node, step in steps.items() if node.managed for claim in list_ledger_claims(running, step)]
-    return any(_is_marked(claim) or read_backup_time(claim) for claim in claims)
+    return any(fingerprints.is_marked(claim) or read_backup_time(claim) for claim in claims)
 
 
 def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadings:
