@@ -43,6 +43,15 @@ def test_each_example_is_first_matched_by_its_entry(table: str) -> None:
     assert {key: first and first.id for key, first in chosen.items()} == {key: key for key in chosen}
 
 
+def test_an_immutable_statefulset_field_is_recognized_in_the_words_of_kubernetes_1_37() -> None:
+    message = (
+        'cannot patch "peer0" with kind StatefulSet: StatefulSet.apps "peer0" is invalid: '
+        "spec.volumeClaimTemplates: Invalid value: []: field is immutable"
+    )
+    entry, _ = find_meaning("release", message)
+    assert entry.id == "cannot-patch-spec-updates-statefulset"
+
+
 @pytest.mark.parametrize("table", TABLES)
 def test_entries_have_own_ids_sources_and_known_codes(table: str) -> None:
     entries = load_table(table)
