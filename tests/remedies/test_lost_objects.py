@@ -314,6 +314,16 @@ async def test_two_lost_keys_of_one_organization_get_their_own_advice_with_the_h
 
 
 @with_deployed_copy(FABRIC)
+async def test_a_deleted_certificate_does_not_get_the_consent_for_another_lost_key(deployed):
+    user = User(deployed, "east", "port-net")
+    await delete(user, "secret/peer0-tls secret/orderer3-msp")
+    await user.look(200)
+    findings = [finding for finding in user.diagnosis.findings if finding.code == "JOB-RESULT-GONE"]
+    (remedy,) = [finding.remedy for finding in findings if "peer0-tls" in finding.cause]
+    assert "--allow-destructive" not in remedy
+
+
+@with_deployed_copy(FABRIC)
 async def test_a_peer_without_its_volume_rejoins_after_a_dead_runs_lease_is_taken_over(deployed):
     user = User(deployed, "east", "ferry-net")
     await delete(user, f"pvc/datadir-{PEER} pod/{PEER}")

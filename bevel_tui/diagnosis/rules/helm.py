@@ -422,8 +422,9 @@ def _report_deleted_result(
     warning = f"Do not {action}, because doing so may generate a new key."
     command = bevel_tui_command(network)
     facts = Facts(deleted_object=result.name)
-    if own_refusals:
-        refusal = next((each for each in own_refusals if each.facts.get("object") == result.name), own_refusals[0])
+    by_object = {each.facts.get("object", ""): each for each in reversed(own_refusals)}
+    refusal = by_object.get(result.name) or by_object.get("")  # one without an object is about the whole organization
+    if refusal is not None:
         facts = replace(facts, refused_secret=refusal.facts.get("object", ""))
         remedy = f"{refusal.remedy} {warning}"
         command = RESTORE_COMMAND
