@@ -56,7 +56,7 @@ def branch_off(world, node, first, last):
     copies["goods"] = replace(own, blocks=(*own.blocks[: first - 1], *false_blocks))
 
 
-async def repair_forked_orderer(operator):
+async def fork_first_orderer(operator):
     document = copy.deepcopy(operator.preset)
     document["organizations"][0]["fabric"] = {"orderers": 3, "peers": 1}
     document["organizations"][1]["fabric"] = {"orderers": 0, "peers": 1}
@@ -64,6 +64,31 @@ async def repair_forked_orderer(operator):
     await succeed(operator.deploy())
     write_blocks(operator.world, 30)
     branch_off(operator.world, find_nodes(operator.world, "orderernode")[0], first=7, last=16)
+
+
+async def add_peer_beside_stopped_fork(operator):
+    await fork_first_orderer(operator)
+    await scale(operator.world, find_nodes(operator.world, "orderernode")[:1], 0)
+    grown = copy.deepcopy(operator.preset)
+    grown["organizations"][1]["fabric"]["peers"] = 2
+    operator.write_preset(grown, "beta gets one more peer")
+
+    failed = await operator.deploy()
+
+    sentence = "The new node was not installed, because channel goods has forked: block 7 is the first that differs"
+    assert failed.code == 1 and sentence in " ".join(failed.output.split()), failed.output
+    assert len(find_nodes(operator.world, "peernode")) == 2
+    await paste(operator, list_commands((await find_fork(operator))["remedy"]))
+    assert len(find_nodes(operator.world, "peernode")) == 3
+
+
+@pytest.mark.repeated
+def test_no_peer_is_added_if_a_restarted_orderer_turns_out_to_have_forked():
+    play("fabric", 1, add_peer_beside_stopped_fork)
+
+
+async def repair_forked_orderer(operator):
+    await fork_first_orderer(operator)
     healthy_peer, false_peer = find_nodes(operator.world, "peernode")
     branch_off(operator.world, false_peer, first=7, last=None)
 

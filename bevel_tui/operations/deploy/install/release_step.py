@@ -16,6 +16,7 @@ from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.operations.deploy.install.apply_release import apply_release
 from bevel_tui.operations.deploy.install.begin_catch_up import begin_catch_up
+from bevel_tui.operations.deploy.install.check_branches import check_branches
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.install.reset_round_timers import resume_ledger
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_turn
@@ -65,6 +66,9 @@ async def _apply_decision(ctx: RunContext, step: ReleaseStep, hold: TaskHold, bu
         return _describe_refusal(ctx, step, decision)
     if not await _wait_for_nodes(ctx, step, hold):
         return Result("cancelled", "stopped while waiting for nodes to catch up")
+    failure = await check_branches(ctx, step, hold)
+    if failure:
+        return failure
     first_joins = select_first_joins(ctx, step)
     if first_joins is not None:
         failure = await _install_first_joins(ctx, first_joins, decision, deadline)
