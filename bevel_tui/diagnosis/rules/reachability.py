@@ -30,7 +30,7 @@ from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import Clue, FindingDraft
-from bevel_tui.records.remedy import Basis, Remedy
+from bevel_tui.records.remedy import Basis, Remedy, make_remedy
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot, object_key
 from bevel_tui.records.trace import LOST, UNCONNECTED
 
@@ -160,7 +160,7 @@ def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results
     last_lines = _read_last_lines(snapshot, subject) if code in _STALLED_CODES else ()
     wait = find_wait_at_host(snapshot, split_target(first.target)[0]) if code == "LEDGER-BEHIND" else None
     if wait:
-        cause, remedy = f"{wait.clause}.", wait.remedy
+        cause, remedy = f"{wait.clause}.", make_remedy(wait.remedy)
     elif last_lines:
         sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
         cause = f"{cause} {sentence}"

@@ -42,8 +42,6 @@ def _list_loss_notes(network: Network) -> Sequence[str]:
 
 
 def _list_private_stores(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[PrivateStore]:
-    from bevel_tui.platforms.ethereum.names import read_settings
-
     if read_settings(network).transaction_manager == "tessera":
         members = tuple(node for node in nodes if node.role == "member")
         yield PrivateStore("Tessera's private payloads", members, is_divided=True)
