@@ -46,6 +46,8 @@ NOT_HERE = {
     r"\.venv/bin/pip install": "part of the installation",
     r"bevel-tui demo$": ".ci/run takes it from the README, and tests/ui/test_demo.py walks its screens",
     r"(BEVEL_TUI_RECORD=1 )?\.venv/bin/pytest": "the tests themselves",
+    r"python -m tests\..*small_worlds 6": "two minutes of CPU: test_small_worlds.py checks up to four voters",
+    r"\(code=0; for file in backups/": "needs age, and the reader's key and backups",
     r"python -m tests\.diagnosis\.record ": "needs the fault that the reader has added, and writes to the clone",
     r"python -m bevel_tui\.diagnosis\.catalogue >": "for contributors; writes to the clone",
     r"kubectl .* delete statefulset besu-node": "a joined chain's downgrade: tests/sequences/test_besu_partners.py",
