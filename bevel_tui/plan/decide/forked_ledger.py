@@ -14,6 +14,7 @@ from bevel_tui.network.ledger_forks import find_divergences
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.decide.destructive_changes import starts_new_ledger
+from bevel_tui.plan.decide.ledger_copies import list_ledger_claims
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
@@ -21,13 +22,11 @@ from bevel_tui.plan.observed.observed_state import ObservedState, select_each
 from bevel_tui.plan.observed.questions import ComparedBlocks, NewestBlocks
 from bevel_tui.plan.observed.stored_positions import read_known_positions
 from bevel_tui.plan.observed.stored_records import read_backup_time
-from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import CommandAccess, bevel_tui_command
 from bevel_tui.records.effects import Effect
-from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl
@@ -115,7 +114,7 @@ def _needs_blocks(running: ObservedState, step: ReleaseStep, *, has_channels: bo
     """Return whether a node is missing a volume, is yet to start on a restored one, or may have to join its channels again."""
     namespace = running.namespace(step.cluster, step.namespace)
     names = [ref.name for ref in list_ledger_sets(step)]
-    claims = [one for one in map(KubeObject, namespace.claims) if any(is_claim_of(one.name, name) for name in names)]
+    claims = list_ledger_claims(running, step)
     workloads = [workload for workload in namespace.stateful_sets if workload.name in names]
     needed = sum(len(workload.claim_templates) for workload in workloads) or 1
     kept = [one for one in claims if one.phase == "Bound" and not one.is_being_deleted and not read_backup_time(one)]
