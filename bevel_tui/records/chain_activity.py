@@ -1,0 +1,117 @@
+"""What an Ethereum node reports about its newest blocks, its validators and its transaction pool.
+
+Addresses are in lower case and start with ``0x``. Times are in seconds since the epoch, and prices are in wei. A field
+is None if the node was not asked or did not respond, which is different from an empty response.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from pydantic import ConfigDict, with_config
+
+#: unknown fields in a saved snapshot are errors
+_STRICT = ConfigDict(extra="forbid")
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
+class SenderShare:
+    """One sender's transactions in a block. `gas` is the sum of their gas limits, and `price` is the lowest price."""
+
+    sender: str
+    transactions: int
+    gas: int
+    price: int = 0
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
+class ValidatorVote:
+    """A validator's vote to add or remove the validator `subject`."""
+
+    voter: str
+    subject: str
+    is_addition: bool
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
+class BlockSummary:
+    """One block.
+
+    - `round`: the consensus round that produced it. It is above 0 if earlier proposers missed their turn.
+    - `validators`: the validators that could sign this block, in the order of their turns.
+    - `senders`: the senders that reserved the most gas, or None if only the header was read.
+    """
+
+    number: int
+    time: float
+    gas_used: int = 0
+    gas_limit: int = 0
+    transactions: int = 0
+    proposer: str = ""
+    round: int | None = None
+    validators: tuple[str, ...] = ()
+    vote: ValidatorVote | None = None
+    base_fee: int | None = None
+    senders: tuple[SenderShare, ...] | None = None
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
+class WaitingSender:
+    """One sender's transactions in a node's pool.
+
+    `nonce`, `gas` and `price` describe the one with the lowest nonce, which the others wait for. `next_nonce` is the
+    nonce that the chain expects from the sender. `since` is when that transaction entered the pool, by the node's clock.
+    """
+
+    sender: str
+    transactions: int
+    nonce: int
+    gas: int
+    price: int
+    next_nonce: int | None = None
+    since: float | None = None
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
+class ValidatorChange:
+    """A change of the validator set, which took effect in block `number`. `votes` are those that were found."""
+
+    number: int
+    time: float
+    before: tuple[str, ...]
+    after: tuple[str, ...]
+    votes: tuple[ValidatorVote, ...] = ()
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
+class ChainActivity:
+    """One node's view of the chain at the time `asked`, by this machine's clock.
+
+    - `address`: the address of the node's own key, or empty if it is unknown.
+    - `gas_price`: the price that the node suggests to wallets. `lowest_price` is the lowest that it accepts.
+    - `blocks`: consecutive blocks up to the newest, oldest first. Only a few nodes are asked for more than the newest.
+    - `validators`: the validators of the next block.
+    - `changes`: the most recent changes of the validator set, oldest first.
+    - `open_votes`: the votes that the node casts whenever it proposes a block.
+    - `pool`: the senders that have waited longest.
+    - `untested`: what could not be read and why, each as a phrase for the user.
+    """
+
+    asked: float
+    address: str = ""
+    chain_id: int | None = None
+    gas_price: int | None = None
+    lowest_price: int | None = None
+    is_syncing: bool | None = None
+    blocks: tuple[BlockSummary, ...] = ()
+    validators: tuple[str, ...] | None = None
+    changes: tuple[ValidatorChange, ...] = ()
+    open_votes: tuple[ValidatorVote, ...] | None = None
+    pool: tuple[WaitingSender, ...] | None = None
+    untested: tuple[str, ...] = ()
