@@ -18,7 +18,7 @@ from bevel_tui.network.catch_up import Backlog, CatchUpTracker, NodeReading
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import list_stoppable_nodes
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.observed.node_roles import list_ledger_sets
+from bevel_tui.plan.observed.node_roles import list_ledger_sets, name_ledger_pod
 from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.checks import LedgerRebuild
@@ -168,4 +168,4 @@ class CatchUpWatch:
         return node.managed and node.cluster in self._clusters and bool(list_ledger_sets(self._releases[node.id]))
 
     def _name_pod(self, node: LedgerNode) -> str:
-        return f"{list_ledger_sets(self._releases[node.id])[0].name}-0"
+        return name_ledger_pod(self._releases[node.id])

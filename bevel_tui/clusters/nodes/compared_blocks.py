@@ -9,7 +9,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.block_hashes import HashQuerier, NodePod
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
 from bevel_tui.network.ledger_forks import ChannelHashes
-from bevel_tui.plan.observed.node_roles import list_ledger_sets
+from bevel_tui.plan.observed.node_roles import name_ledger_pod
 from bevel_tui.plan.observed.questions import ComparedBlocks, NewestBlocks
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.registry import platform
@@ -29,7 +29,7 @@ async def read_compared_blocks(
     pods = []
     figures = []
     for node in question.nodes:
-        pods.append(NodePod(node, node.cluster, f"{list_ledger_sets(steps[node.id])[0].name}-0"))
+        pods.append(NodePod(node, node.cluster, name_ledger_pod(steps[node.id])))
         for reading in readings.get(node.id, {}).values():
             figures.append(replace(reading, organization=node.organization, node=node.release))
     clients = {name: access.client for name, access in clusters.items()}

@@ -12,7 +12,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.block_hashes import HashQuerier, NodePod
 from bevel_tui.clusters.nodes.forwarded_target import forward_target
 from bevel_tui.network.services import list_ledger_nodes
-from bevel_tui.plan.observed.node_roles import list_consensus_sets, list_ledger_sets
+from bevel_tui.plan.observed.node_roles import list_consensus_sets, name_ledger_pod
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
@@ -55,7 +55,7 @@ async def _read_forwarded(
     access: ConnectedCluster, question: NewestBlocks, recovery: LedgerRecovery, step: ReleaseStep, endpoint: Endpoint
 ) -> Sequence[LedgerMetrics]:
     seconds = question.network.probe.timeout
-    pod = f"{list_ledger_sets(step)[0].name}-0"
+    pod = name_ledger_pod(step)
     async with forward_target(access.client, str(step.namespace), pod, recovery.port, seconds) as target:
         return await recovery.read_blocks(NodeAccess(replace(endpoint, protocol="http"), target))
 
@@ -72,7 +72,7 @@ async def _add_hashes(
     heights = {figures.channel: figures.height or 0 for figures in channels}
     blocks = [(channel, number) for channel, number in question.hashed if number <= heights.get(channel, 0)]
     querier = HashQuerier(network, reader, {step.cluster: access.client})
-    pod = NodePod(node, step.cluster, f"{list_ledger_sets(step)[0].name}-0")
+    pod = NodePod(node, step.cluster, name_ledger_pod(step))
     hashes: dict[str, dict[int, str]] = {}
     for (channel, number), block_hash in (await querier.read_hashes(pod, blocks)).items():
         hashes.setdefault(channel, {})[number] = block_hash

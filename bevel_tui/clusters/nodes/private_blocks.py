@@ -10,7 +10,7 @@ from bevel_tui.clusters.ca_certificates import read_node_identity
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.forwarded_target import forward_target
-from bevel_tui.plan.observed.node_roles import list_ledger_sets
+from bevel_tui.plan.observed.node_roles import name_ledger_pod
 from bevel_tui.platforms.common.private_stores import PrivateBlock
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
@@ -40,7 +40,7 @@ async def read_private_blocks(
     if reader is None or not node.managed or node.cluster not in clusters:
         return {}
     client = clusters[node.cluster].client
-    pod = f"{list_ledger_sets(step)[0].name}-0"
+    pod = name_ledger_pod(step)
     blocks: dict[int, PrivateBlock] = {}
     remaining = list(numbers)
     failure_count = 0

@@ -45,6 +45,11 @@ def list_ledger_sets(step: ReleaseStep) -> list[ObjectRef]:
     return list_consensus_sets(step) or list_rendered(step, "StatefulSet")
 
 
+def name_ledger_pod(step: ReleaseStep) -> str:
+    """Return the name of the pod in which a node stores its blocks. The release must have a StatefulSet."""
+    return f"{list_ledger_sets(step)[0].name}-0"
+
+
 def is_raft_voter(step: ReleaseStep) -> bool:
     """Return whether a release runs a voter whose leader remembers how long its log was."""
     return find_loss_pattern(step) is not None
