@@ -24,6 +24,7 @@ from bevel_tui.gateways.common import (
     release_step,
     service_annotations,
 )
+from bevel_tui.gateways.haproxy_limits import build_connection_limits
 from bevel_tui.gateways.manifest_builders import add_placement, cluster_role, gateway_service, ingress_class
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.manifest_builders import (
@@ -64,6 +65,9 @@ _LONGER_STREAMS = Correction(
 )
 START_WITHOUT_ADDRESS = Correction(
     "gateway-startup", "The gateway does not start until its load balancer has an address.", is_offered=False
+)
+_CONNECTION_LIMITS = Correction(
+    "gateway-connections", "One client that leaks 2,000 connections makes Kubernetes restart the gateway."
 )
 
 behaviours: dict[str, ChartBehaviour] = {
@@ -108,6 +112,7 @@ def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[End
         _LONGER_STREAMS, release, replace(release, values={**release.values, "controller": controller})
     )
     release = mark_correction(START_WITHOUT_ADDRESS, release, _stop_publishing_service(release))
+    release = mark_correction(_CONNECTION_LIMITS, release, _limit_connections(network, release))
     release = finish_step(release, manifests(release), behaviours[HAPROXY.name])
     return (
         namespace,
@@ -128,6 +133,13 @@ def _stop_publishing_service(release: ReleaseStep) -> ReleaseStep:
         return release
     arguments = {**controller["extraArgs"], "update-status": "false"}
     controller = {**controller, "publishService": {"enabled": False}, "extraArgs": arguments}
+    return replace(release, values={**release.values, "controller": controller})
+
+
+def _limit_connections(network: Network, release: ReleaseStep) -> ReleaseStep:
+    limits = build_connection_limits(network.pod_settings(release.cluster, "gateway").values)
+    controller = release.values["controller"]
+    controller = {**controller, "config": {**controller["config"], **limits}}
     return replace(release, values={**release.values, "controller": controller})
 
 

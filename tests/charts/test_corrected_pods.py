@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import configparser
 import os
 import subprocess
 from pathlib import Path
@@ -139,3 +140,12 @@ def test_a_changed_config_toml_replaces_the_besu_pod(steps, objects, tmp_path):
     (changed,) = list_templates(render(plan_corrected(**BESU, pods=pods), tmp_path))
     assert changed["spec"] == list_templates(objects)[-1]["spec"]
     assert changed["metadata"] != list_templates(objects)[-1]["metadata"]
+
+
+def test_couchdb_accepts_documents_larger_than_a_block(objects, tmp_path):
+    (script,) = (one["args"][-1] for one in find_containers(objects, "couchdb") if one.get("args"))
+    (line,) = (line for line in script.splitlines() if "max_document_size" in line)
+    subprocess.run(["sh", "-c", line.replace("/opt/couchdb/etc/local.d", str(tmp_path))], check=True)
+    settings = configparser.ConfigParser()
+    settings.read(tmp_path.iterdir())
+    assert settings.getint("couchdb", "max_document_size") > 100 << 20

@@ -36,6 +36,7 @@ OPAQUE_PORTS = "fabric-opaque-ports"
 MSP_IDS = "fabric-msp-ids"
 CURRENT_ORDERER_CA = "fabric-current-orderer-ca"
 LATEST_JOIN_BLOCK = "fabric-latest-join-block"
+LARGE_DOCUMENTS = "fabric-large-documents"
 
 # patches for closed organizations
 CA_PASSWORDS = "fabric-ca-passwords"

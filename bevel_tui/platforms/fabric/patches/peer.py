@@ -125,6 +125,20 @@ def start_couchdb_as_any_user(tree: Tree) -> Tree:
     )
 
 
+@define_patch(patch_names.LARGE_DOCUMENTS, "fabric-peernode", after=(patch_names.STOP_SIGNAL,))
+def accept_large_documents(tree: Tree) -> Tree:
+    """Make CouchDB accept every value that a block can hold.
+
+    CouchDB 3 refuses a JSON document over 8 MB. A peer that cannot write a committed value crashes, and comes back
+    without that channel. The limit is that of CouchDB 2, so it is above any channel's `absolute_max_bytes`.
+    [fabric-peernode/templates/node-statefulset.yaml; hyperledger/fabric: issue 3306]
+    """
+    setting = r"printf '[couchdb]\\nmax_document_size = 4294967296\\n' > /opt/couchdb/etc/local.d/00-documents.ini"
+    return replace_in_templates(
+        tree, r"^( +)if \[ -z \$COUCHDB_USER \]$", rf"\1{setting}\n\g<0>", what="CouchDB's start command", times=1
+    )
+
+
 @define_patch(patch_names.IMAGE_SETTINGS, "fabric-peernode")
 def use_image_settings(tree: Tree) -> Tree:
     """Make the peer use the core.yaml from its image instead of the chart's.

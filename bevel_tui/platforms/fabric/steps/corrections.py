@@ -21,6 +21,7 @@ from bevel_tui.platforms.fabric.exposure.password_names import SET_PASSWORDS_CON
 from bevel_tui.platforms.fabric.names import fabric_roles, read_state_database
 from bevel_tui.platforms.fabric.patch_names import (
     CURRENT_ORDERER_CA,
+    LARGE_DOCUMENTS,
     NO_DOCKER,
     NO_GRPC_LOG,
     OPAQUE_PORTS,
@@ -60,6 +61,9 @@ CLUSTER_FAILOVER = Correction(
     "fabric-cluster-failover",
     "Peers wait 30 seconds for each node of a lost cluster. With this correction, every orderer must respond within 3 "
     "seconds, and every endorser within 10.",
+)
+LARGE_VALUES = Correction(
+    "couchdb-large-values", "Any client can take all peers off their channel by writing one JSON value over 8 MB."
 )
 
 _CA = "fabric-ca-server"
@@ -119,6 +123,8 @@ def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
         step = mark_correction(PUBLIC_BOOTSTRAP, step, _bootstrap_through_gateway(network, step))
     if step.chart == _PEER and _can_fail_over_between_clusters(network):
         step = mark_correction(CLUSTER_FAILOVER, step, _shorten_cluster_failover(network, step))
+    if step.chart == _PEER and read_state_database(network) != "leveldb":
+        step = mark_correction(LARGE_VALUES, step, _add_patch(step, LARGE_DOCUMENTS))
     return step
 
 
