@@ -14,7 +14,10 @@ from typing import Any, Literal, overload
 
 from pydantic import ConfigDict, with_config
 
+from bevel_tui.records.chain_activity import ChainActivity
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.client_trials import ClientTrial
+from bevel_tui.records.ledger_configuration import LedgerConfiguration
 from bevel_tui.records.measurements import Measurements
 from bevel_tui.records.objects import (
     KubeEvent,
@@ -441,6 +444,8 @@ class ProcessQueryResult:
       older snapshots.
     - `is_unreachable`: whether the API server could not connect to the pod's machine.
     - `asked`: when a forwarded request was sent, in seconds since the epoch. None in older snapshots.
+    - `trials`, `activity`, `configurations`: the node's answers to its platform's questions. Only the result for the
+      process that serves the metrics has them.
     """
 
     network: str
@@ -457,6 +462,9 @@ class ProcessQueryResult:
     requests: tuple[RequestCounts, ...] = ()
     is_unreachable: bool = False
     asked: float | None = None
+    trials: tuple[ClientTrial, ...] = ()
+    activity: ChainActivity | None = None
+    configurations: tuple[LedgerConfiguration, ...] = ()
 
 
 @with_config(_STRICT)

@@ -18,21 +18,23 @@ from dataclasses import dataclass, field, replace
 from itertools import chain, starmap
 from typing import NamedTuple
 
-from bevel_tui.clusters.ca_certificates import read_node_identity
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.block_hashes import add_block_hashes
+from bevel_tui.clusters.nodes.node_sessions import ForwardedSession, SharedResources, ask_questions, share_resources
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
 from bevel_tui.diagnosis.health.request_errors import SUSPECT_ERROR_COUNT, is_frequent
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
+from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, NotAskedError
 from bevel_tui.reachability.channel_health import STUCK, evaluate_channels
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected
 from bevel_tui.records.masking.redaction import mask_text
+from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import (
     LedgerMetrics,
     NetworkFacts,
@@ -151,19 +153,22 @@ async def query_nodes(
     """Query every node process in a network's running pods. `clients` is keyed by the snapshot's cluster names.
 
     Counters are compared with those in `earlier`. If `relays` is false, the results of relayed reads in `earlier` are
-    reused instead of being repeated, because every such read shows up in the logs of both nodes. Block hashes are then
-    not read either.
+    reused instead of being repeated, because every such read shows up in the logs of both nodes. The same goes for the
+    platform's logged questions, and block hashes are not read.
     """
     querier = _NodeQuerier.create(network, clients, earlier)
     if querier is None:
         return NodeAnswers((), await add_block_hashes(snapshot, network, clients, ())) if relays else earlier
     states = querier.list_states(snapshot)
     starts = {_identify_start(state) for state in states}
-    reused = [] if relays else [one for one in earlier.answers if one.partner and _identify_answer(one) in starts]
-    relaying = [state for state in states if _identify_start(state) not in map(_identify_answer, reused)]
+    kept = [] if relays else [one for one in earlier.answers if _identify_answer(one) in starts]
+    reused = [one for one in kept if one.partner]
+    known_starts = set(map(_identify_answer, kept))
+    relaying = [state for state in states if _identify_start(state) not in known_starts]
     # Retry once, so that a brief slowdown does not hide a hung process.
     for _ in range(2):
-        answers, slow = await _query_all(querier, states, relaying)
+        async with share_resources() as resources:
+            answers, slow = await _query_all(querier, resources, states, relaying)
         adjusted = [_discount_timeout(answer, slow) for answer in answers]
         if adjusted == answers:
             break
@@ -212,7 +217,13 @@ async def query_contracts(
     seconds = _CONTRACT_TIMEOUTS * querier.seconds
     senders = [s for s in health.nodes if s.node.role == relay.role and s.has_answered and s.cluster in clients]
     reads = _assign_reads(_list_contract_reads(network, health), senders, health)
-    return tuple(chain(*await gather_all(querier.relay_reads(state, relay, reads[state], seconds) for state in reads)))
+    querier.has_figures.set()
+    async with share_resources() as resources:
+        answers = await gather_all(
+            querier.relay_reads(querier.open_session(state, resources), state, relay, reads[state], seconds)
+            for state in reads
+        )
+    return tuple(chain(*answers))
 
 
 def _assign_reads(
@@ -249,7 +260,7 @@ def _list_contract_reads(network: NetworkFacts, health: Health) -> list[RelayedR
 
 
 async def _query_all(
-    querier: _NodeQuerier, states: Sequence[NodeState], relaying: Sequence[NodeState]
+    querier: _NodeQuerier, resources: SharedResources, states: Sequence[NodeState], relaying: Sequence[NodeState]
 ) -> tuple[list[ProcessQueryResult], dict[str, str]]:
     """Query all node processes, and return their responses and the clusters that were slow.
 
@@ -257,20 +268,28 @@ async def _query_all(
     in a slow cluster to that cluster's name.
     """
     queries = [(state, program) for state in states for program in state.programs]
+    sessions = {state.node: querier.open_session(state, resources) for state in states}
+    relaying_nodes = {state.node for state in relaying}
+    questions = querier.metrics.questions
     async with (
         run_tasks(*starmap(querier.ask, queries)) as tasks,
-        run_tasks(*map(querier.query_partners, relaying)) as relays,
+        run_tasks(*(querier.query_partners(sessions[state.node], state) for state in relaying)) as relays,
+        run_tasks(
+            *(ask_questions(one, questions, is_quiet=node not in relaying_nodes) for node, one in sessions.items())
+        ) as asking,
     ):
         # A hung process must not delay the second sample of the other nodes.
         if tasks:
             await asyncio.wait(tasks, timeout=1.0)
+        querier.has_figures.set()
         await querier.poll_stalled_nodes(states)
         replies = await gather_or_stop(*tasks)
         relayed = await gather_or_stop(*relays)
+        reports = dict(zip(sessions, await gather_or_stop(*asking), strict=True))
     answers = list(chain(*relayed))
     slow_clusters = set()
     for (state, program), reply in zip(queries, replies, strict=True):
-        answers.append(querier.make_answer(state, program, reply))
+        answers.append(querier.make_answer(state, program, reply, reports[state.node]))
         if reply.seconds > querier.seconds / 2:
             slow_clusters.add(state.cluster)
     return answers, {state.node.organization: state.cluster for state in states if state.cluster in slow_clusters}
@@ -356,8 +375,11 @@ class _NodeQuerier:
     network: NetworkFacts
     metrics: NodeMetrics
     clients: Mapping[str, ClusterClient]
-    seconds: float
+    preset: Network
     requests: dict[_Start, tuple[RequestCounts, ...]]
+    reports: Mapping[_Start, NodeReport]
+    #: set when the nodes have had a moment to report their metrics
+    has_figures: asyncio.Event = field(default_factory=asyncio.Event)
     figures: dict[str, tuple[LedgerMetrics, ...]] = field(default_factory=dict)
     _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS))
 
@@ -370,7 +392,25 @@ class _NodeQuerier:
         if shape is None or shape.metrics is None:
             return None
         requests = {_identify_answer(answer): answer.requests for answer in earlier.answers if answer.requests}
-        return cls(network, shape.metrics, clients, shape.network.probe.timeout, requests)
+        reports = {}
+        for answer in earlier.answers:
+            report = NodeReport(answer.trials, answer.activity, answer.configurations)
+            if any(report):
+                reports[_identify_answer(answer)] = report
+        return cls(network, shape.metrics, clients, shape.network, requests, reports)
+
+    @property
+    def seconds(self) -> float:
+        return self.preset.probe.timeout
+
+    def open_session(self, state: NodeState, resources: SharedResources) -> NodeSession:
+        earlier = self.reports.get(_identify_start(state), NodeReport())
+        client = self.clients[state.cluster]
+        return ForwardedSession(self.preset, state.node, state.pod, client, resources, earlier, self._await_figures)
+
+    async def _await_figures(self) -> list[LedgerMetrics]:
+        await self.has_figures.wait()
+        return list(chain(*self.figures.values()))
 
     def list_states(self, snapshot: Snapshot) -> list[NodeState]:
         return [one for one in list_node_states(snapshot, self.network) if one.pod and one.cluster in self.clients]
@@ -417,34 +457,39 @@ class _NodeQuerier:
             add_recent_counts(one, earlier_counts.get((one.step, one.channel, one.contract), one)) for one in all_counts
         )
 
-    def make_answer(self, state: NodeState, program: Program, reply: ProcessResponse) -> ProcessQueryResult:
+    def make_answer(
+        self, state: NodeState, program: Program, reply: ProcessResponse, report: NodeReport
+    ) -> ProcessQueryResult:
         names = (self.network.name, state.node.organization, state.node.release, program.name)
         answer = ProcessQueryResult(*names, reply.state, reply.detail, state.start, is_unreachable=reply.is_unreachable)
-        if program.port != self.metrics.port or reply.state != "answers":
+        if program.port != self.metrics.port:
+            return answer
+        answer = replace(answer, trials=report.trials, activity=report.activity, configurations=report.configurations)
+        if reply.state != "answers":
             return answer
         requests = self.requests[_identify_start(state)] if reply.page else ()
         return replace(answer, has_metrics=bool(reply.page), requests=requests)
 
-    async def query_partners(self, state: NodeState) -> list[ProcessQueryResult]:
+    async def query_partners(self, session: NodeSession, state: NodeState) -> list[ProcessQueryResult]:
         """Query the other organizations through a node. Return an empty list if the node does not relay requests."""
         relay = self.metrics.relay
         if relay is None or state.node.role != relay.role:
             return []
         reads = relay.list_partners(state.node.organization)
-        return await self.relay_reads(state, relay, reads, self.seconds) if reads else []
+        return await self.relay_reads(session, state, relay, reads, self.seconds) if reads else []
 
     async def relay_reads(
-        self, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
+        self, session: NodeSession, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
     ) -> list[ProcessQueryResult]:
         """Have a node relay the reads, and return the responses."""
         node = state.node
         asked = time.time()
         try:
-            outcomes = await self._send_reads(state, relay, reads, seconds)
-        except ApiError as error:
-            is_denied = error.status == 403
-            detail = f"you need permission to get Secrets in namespace {node.namespace}" if is_denied else error.message
-            outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
+            outcomes = await relay.ask(session, reads, seconds)
+        except NotAskedError as error:
+            # querying the node directly already reports a port that cannot be forwarded
+            is_reported = error.reason in {"missing", "unusable"} or error.is_about_port
+            outcomes = {} if is_reported else dict.fromkeys(reads, ReadOutcome("unasked", str(error)))
         except (ProbeError, OSError) as error:
             detail = str(error) or f"no response within {self.seconds:g} s"
             outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
@@ -453,29 +498,6 @@ class _NodeQuerier:
             ProcessQueryResult(*names, one.state, mask_text(one.detail), state.start, *read, asked=asked)
             for read, one in outcomes.items()
         ]
-
-    async def _send_reads(
-        self, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
-    ) -> Mapping[RelayedRead, ReadOutcome]:
-        """Send reads through a node and return their outcomes.
-
-        The result is empty if the node has no usable Secret or if port forwarding fails. A forwarding failure is not
-        reported here, because querying the node directly already reports it.
-        """
-        node = state.node
-        client = self.clients[state.cluster]
-        async with self._limit, AsyncExitStack() as stack:
-            async with asyncio.timeout(self.seconds):
-                try:
-                    port = await stack.enter_async_context(client.forward_port(node.namespace, state.pod, relay.port))
-                except ApiError:
-                    return {}
-                secret = await read_node_identity(client, node, relay.identity)
-            target = Target(f"{node.release}.{node.namespace}", port, "127.0.0.1", Dialer(), seconds)
-            try:
-                return await relay.ask(node, secret, target, reads)
-            except (KeyError, ValueError):
-                return {}
 
     async def poll_stalled_nodes(self, states: Sequence[NodeState]) -> None:
         """Keep polling nodes that appear to be stalled, until they make progress or are confirmed as stuck."""

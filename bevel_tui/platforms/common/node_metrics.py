@@ -7,9 +7,8 @@ from collections.abc import Awaitable, Callable, Container, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from bevel_tui.platforms.common.node_identity import NodeIdentity
+from bevel_tui.platforms.common.node_questions import NodeSession, Question
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.snapshot import LedgerMetrics, ProcessState, RequestCounts, RequestStep
 
 _LABEL = re.compile(r'(\w{1,100})="([^"]*)"')
@@ -93,21 +92,15 @@ class Relay:
 
     This tests whether the nodes can connect to them.
 
-    - `identity` names the Secret with the node's identity.
     - `list_partners` takes an organization's name, and returns one read for each organization that its nodes must be
       able to reach.
-    - `ask` takes the node, the Secret's data, the target for `port` and the reads. It returns only the outcomes that
-      show whether the connection works. It raises ProbeError on failure, or KeyError or ValueError if the Secret is
-      unusable.
+    - `ask` takes the node's session, the reads and their timeout. It returns only the outcomes that show whether the
+      connection works. It raises NotAskedError, ProbeError or OSError if it cannot send the reads.
     """
 
     role: str
-    port: int
-    identity: NodeIdentity
     list_partners: Callable[[str], Sequence[RelayedRead]]
-    ask: Callable[
-        [LedgerNode, Mapping[str, bytes], Target, Sequence[RelayedRead]], Awaitable[Mapping[RelayedRead, ReadOutcome]]
-    ]
+    ask: Callable[[NodeSession, Sequence[RelayedRead], float], Awaitable[Mapping[RelayedRead, ReadOutcome]]]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -148,6 +141,8 @@ class NodeMetrics:
     """The name of the node endpoint that receives transactions."""
     relay: Relay | None = None
     """Required if a node can look healthy even though it cannot open connections."""
+    questions: tuple[Question, ...] = ()
+    """What else to ask the nodes that serve metrics."""
 
     def choose_request_timeout(self, timeout: float) -> float:
         """Return how many seconds client requests may stay pending, given that a node must respond within `timeout`."""

@@ -11,6 +11,7 @@ import hashlib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
+from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, utils
 
@@ -40,16 +41,33 @@ class Signer:
         """The identity, encoded as a SerializedIdentity message."""
         return encode((1, self.msp), (2, self.certificate))
 
+    @property
+    def has_usable_key(self) -> bool:
+        """Whether `sign` will succeed."""
+        try:
+            _load_key(self.key)
+        except ValueError:
+            return False
+        return True
+
     def sign(self, message: bytes) -> bytes:
         """Return a low-S ECDSA signature, the only form that Fabric accepts.
 
         Raise ValueError if the key is unusable.
         """
-        key = serialization.load_pem_private_key(self.key, None)
-        if not isinstance(key, ec.EllipticCurvePrivateKey) or key.curve.name not in _ORDERS:
-            raise ValueError("it is not an ECDSA key")
+        key = _load_key(self.key)
         r, s = utils.decode_dss_signature(key.sign(message, ec.ECDSA(hashes.SHA256())))
         return utils.encode_dss_signature(r, min(s, _ORDERS[key.curve.name] - s))
+
+
+def _load_key(pem: bytes) -> ec.EllipticCurvePrivateKey:
+    try:
+        key = serialization.load_pem_private_key(pem, None)
+    except (TypeError, UnsupportedAlgorithm) as error:
+        raise ValueError("it is encrypted or of an unknown type") from error
+    if not isinstance(key, ec.EllipticCurvePrivateKey) or key.curve.name not in _ORDERS:
+        raise ValueError("it is not an ECDSA key")
+    return key
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +87,13 @@ class ChaincodeProposal:
 
 def make_proposal_request(proposal: ChaincodeProposal, signer: Signer, nonce: bytes, seconds: int) -> tuple[str, bytes]:
     """Return the transaction ID and the request for `EVALUATE` or `ENDORSE`. `seconds` is the current Unix time."""
+    transaction, signed = sign_proposal(proposal, signer, nonce, seconds)
+    endorsers = [(4, msp) for msp in proposal.endorsers]
+    return transaction, encode((1, transaction), (2, proposal.channel), (3, signed), *endorsers)
+
+
+def sign_proposal(proposal: ChaincodeProposal, signer: Signer, nonce: bytes, seconds: int) -> tuple[str, bytes]:
+    """Return the transaction ID and the SignedProposal message."""
     transaction = hashlib.sha256(nonce + signer.identity).hexdigest()
     chaincode_id = encode((2, proposal.chaincode))
     channel_header = encode(
@@ -82,10 +107,7 @@ def make_proposal_request(proposal: ChaincodeProposal, signer: Signer, nonce: by
     specification = encode((2, chaincode_id), (3, encode(*((1, argument) for argument in proposal.arguments))))
     transient = [(2, encode((1, key), (2, value))) for key, value in proposal.transient.items()]
     content = encode((1, header), (2, encode((1, encode((1, specification))), *transient)))
-    signed = encode((1, content), (2, signer.sign(content)))
-    return transaction, encode(
-        (1, transaction), (2, proposal.channel), (3, signed), *((4, msp) for msp in proposal.endorsers)
-    )
+    return transaction, encode((1, content), (2, signer.sign(content)))
 
 
 @dataclass(frozen=True, slots=True)

@@ -84,7 +84,7 @@ class GrpcResponse:
 
 
 class GrpcConnection:
-    """An open gRPC connection. It must not be used by several callers at once."""
+    """An open gRPC connection. Several callers may use it at once."""
 
     def __init__(self, streams: Streams, authority: str) -> None:
         from h2.config import H2Configuration
@@ -99,6 +99,10 @@ class GrpcConnection:
         #: `time.perf_counter()` when the server first sent data or closed the connection
         self.first_read_at: float | None = None
         self.speaks_http2 = False
+        self._responses: dict[int, GrpcResponse] = {}
+        self._is_reading = False
+        self._has_read = asyncio.Event()
+        self._is_closed = False
 
     async def call(self, path: str, request: bytes, seconds: float) -> bytes:
         """Send a request and return the response.
@@ -145,18 +149,33 @@ class GrpcConnection:
             self._connection.send_headers(stream, list(headers.items()))
             by_stream[stream] = response
             unsent[stream] = frame_message(request)
-        while not all(response.has_ended for response in responses):
-            for stream, data in unsent.items():
-                if data and not by_stream[stream].has_ended:
-                    unsent[stream] = send_within_window(self._connection, stream, data)
-                    if not unsent[stream]:
-                        self._connection.end_stream(stream)
-            self._writer.write(self._connection.data_to_send())
+        self._responses |= by_stream
+        try:
+            while not self._is_closed and not all(response.has_ended for response in responses):
+                for stream, data in unsent.items():
+                    if data and not by_stream[stream].has_ended:
+                        unsent[stream] = send_within_window(self._connection, stream, data)
+                        if not unsent[stream]:
+                            self._connection.end_stream(stream)
+                self._writer.write(self._connection.data_to_send())
+                await (self._has_read.wait() if self._is_reading else self._read_for_all())
+        finally:
+            for stream in by_stream:
+                del self._responses[stream]
+
+    async def _read_for_all(self) -> None:
+        """Read once on behalf of all callers, and wake them so that one of them reads next."""
+        self._is_reading = True
+        self._has_read.clear()
+        try:
             data = await self._reader.read(65536)
             self.first_read_at = self.first_read_at or time.perf_counter()
-            if not data:
-                break
-            self._receive(data, by_stream)
+            self._is_closed = not data
+            if data:
+                self._receive(data, self._responses)
+        finally:
+            self._is_reading = False
+            self._has_read.set()
 
     def _receive(self, data: bytes, by_stream: Mapping[int, GrpcResponse]) -> None:
         from h2 import events
@@ -174,11 +193,13 @@ class GrpcConnection:
             if isinstance(event, events.ConnectionTerminated):
                 for unfinished in by_stream.values():
                     unfinished.has_ended = True
+            if isinstance(event, events.DataReceived):  # also for abandoned calls, which share the window
+                self._connection.acknowledge_received_data(event.flow_controlled_length or 0, event.stream_id)
             stream = getattr(event, "stream_id", 0)
             if stream in by_stream:
-                self._add_event(by_stream[stream], event, stream)
+                self._add_event(by_stream[stream], event)
 
-    def _add_event(self, response: GrpcResponse, event: object, stream: int) -> None:
+    def _add_event(self, response: GrpcResponse, event: object) -> None:
         from h2 import events
 
         match event:
@@ -186,23 +207,24 @@ class GrpcConnection:
                 response.headers |= {str(name): str(value) for name, value in event.headers or ()}
             case events.DataReceived():
                 response.body += event.data or b""
-                self._connection.acknowledge_received_data(event.flow_controlled_length or 0, stream)
             case events.StreamEnded() | events.StreamReset():
                 response.has_ended = True
 
 
-@contextlib.asynccontextmanager
-async def connect_grpc(target: Target, pem: str) -> AsyncIterator[GrpcConnection]:
+def connect_grpc(target: Target, pem: str) -> contextlib.AbstractAsyncContextManager[GrpcConnection]:
     """Connect to a server, and verify that the CA in `pem` issued its certificate for `target.host`.
 
     Raise ProbeError on failure.
     """
-    phases: dict[str, float] = {}
+    return open_grpc(target, tls.context(tls.Trust(pem), ("h2",)))
+
+
+@contextlib.asynccontextmanager
+async def open_grpc(target: Target, context: ssl.SSLContext) -> AsyncIterator[GrpcConnection]:
+    """Connect to a server with the given TLS settings. Raise ProbeError on failure."""
     async with contextlib.AsyncExitStack() as stack:
         try:
-            streams = await stack.enter_async_context(
-                secured(target, tls.context(tls.Trust(pem), ("h2",)), phases, sni=target.host)
-            )
+            streams = await stack.enter_async_context(secured(target, context, {}, sni=target.host))
         except ssl.SSLCertVerificationError as error:
             raise ProbeError("other-ca", f"the certificate was rejected: {error.verify_message}") from None
         yield GrpcConnection(streams, f"{target.host}:{target.port}")

@@ -12,15 +12,13 @@ from __future__ import annotations
 
 import secrets
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from functools import partial
 
 from bevel_tui.platforms.common.node_metrics import ReadOutcome, Relay, RelayedRead
-from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.common.node_questions import NodeSession
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, has_system_channel, list_custom_msp_ids
-from bevel_tui.platforms.fabric.node_identity import NODE_IDENTITY
-from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status, connect_grpc
-from bevel_tui.reachability.protocols.streams import Target
+from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.records.network import Network
 
 #: The contract API provides this function in every language. Chaincodes that don't use that API respond with their own
@@ -39,7 +37,7 @@ def describe_relay(network: Network) -> Relay | None:
     """Describe how the network's peers relay queries. Return None for Fabric 2.2, which has no Gateway service."""
     if has_system_channel(network):
         return None
-    return Relay("peer", 7051, NODE_IDENTITY, partial(_list_partners, network), partial(_send_reads, network))
+    return Relay("peer", partial(_list_partners, network), _send_reads)
 
 
 def _list_partners(network: Network, organization: str) -> list[RelayedRead]:
@@ -55,12 +53,15 @@ def _list_partners(network: Network, organization: str) -> list[RelayedRead]:
 
 
 async def _send_reads(
-    network: Network, node: LedgerNode, secret: Mapping[str, bytes], peer: Target, reads: Sequence[RelayedRead]
+    session: NodeSession, reads: Sequence[RelayedRead], seconds: float
 ) -> dict[RelayedRead, ReadOutcome]:
     from bevel_tui.platforms.fabric import gateway_messages as messages
+    from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
 
-    ids = list_custom_msp_ids(network)
-    signer = messages.Signer(find_msp_id(ids, node.organization), secret["signcerts"], secret["keystore"])
+    node = session.node
+    ids = list_custom_msp_ids(session.network)
+    signer = await read_signer(session, node.release)
+    connection = await connect_node(session)
 
     def make_request(read: RelayedRead) -> bytes:
         arguments = (GET_METADATA,) if read.contract else ("QueryChaincodeDefinitions", "")
@@ -68,17 +69,15 @@ async def _send_reads(
         call = messages.ChaincodeProposal(read.channel, read.contract or "_lifecycle", arguments, endorsers=endorsers)
         return messages.make_proposal_request(call, signer, secrets.token_bytes(24), int(time.time()))[1]
 
-    async with connect_grpc(peer, secret["tlscacerts"].decode()) as connection:
+    async def send(some: Sequence[RelayedRead]) -> dict[RelayedRead, GrpcError]:
+        results = await connection.call_all(messages.EVALUATE, [make_request(read) for read in some], seconds)
+        return {read: one for read, one in zip(some, results, strict=True) if isinstance(one, GrpcError)}
 
-        async def send(some: Sequence[RelayedRead]) -> dict[RelayedRead, GrpcError]:
-            results = await connection.call_all(messages.EVALUATE, [make_request(read) for read in some], peer.timeout)
-            return {read: one for read, one in zip(some, results, strict=True) if isinstance(one, GrpcError)}
-
-        errors = await send(reads)
-        # A connection that failed earlier rejects calls until it reconnects. The rejection triggers a reconnect, so
-        # retry once.
-        refused = [read for read, error in errors.items() if error.status == Status.UNAVAILABLE]
-        errors = {read: error for read, error in errors.items() if read not in refused} | await send(refused)
+    errors = await send(reads)
+    # A connection that failed earlier rejects calls until it reconnects. The rejection triggers a reconnect, so retry
+    # once.
+    refused = [read for read, error in errors.items() if error.status == Status.UNAVAILABLE]
+    errors = {read: error for read, error in errors.items() if read not in refused} | await send(refused)
 
     outcomes = {read: ReadOutcome("answers") for read in reads if read not in errors}
     for read, error in errors.items():

@@ -1,0 +1,149 @@
+"""Open the forwarded ports, Secrets and connections that one round of questions needs. See `NodeSession`."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager
+from dataclasses import dataclass
+from typing import Any, TypeVar
+
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, NotAskedError, Question
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.grpc_call import GrpcError
+from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.records.network import Network
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.snapshot import LedgerMetrics
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_all, gather_or_stop, stop_tasks
+
+_Shared = TypeVar("_Shared")
+
+
+class SharedResources:
+    """The resources of one round, each opened by its first user and closed when the round ends."""
+
+    def __init__(self) -> None:
+        self._tasks: dict[Hashable, asyncio.Future[Any]] = {}
+        self._stacks: dict[Hashable, AsyncExitStack] = {}
+
+    async def load(self, key: Hashable, load_value: Callable[[], Awaitable[_Shared]]) -> _Shared:
+        """Return the value for `key`. A caller that is cancelled does not cancel the others."""
+        if key not in self._tasks:
+            self._tasks[key] = asyncio.ensure_future(load_value())
+        value: _Shared = await asyncio.shield(self._tasks[key])
+        return value
+
+    async def enter(self, owner: Hashable, resource: AbstractAsyncContextManager[_Shared]) -> _Shared:
+        """Enter a context until the round ends. The contexts of one `owner` are closed in reverse order."""
+        return await self._stacks.setdefault(owner, AsyncExitStack()).enter_async_context(resource)
+
+    async def close(self) -> None:
+        """Close everything. Owners are closed concurrently, because each port costs a round trip."""
+        await stop_tasks(*self._tasks.values())
+        await gather_all(stack.aclose() for stack in self._stacks.values())
+
+
+@asynccontextmanager
+async def share_resources() -> AsyncIterator[SharedResources]:
+    """Yield the resources for one round of questions."""
+    resources = SharedResources()
+    try:
+        yield resources
+    finally:
+        await resources.close()
+
+
+@dataclass(frozen=True, slots=True)
+class ForwardedSession:
+    """A `NodeSession` that reaches the node's pod through the API server."""
+
+    network: Network
+    node: LedgerNode
+    pod: str
+    client: ClusterClient
+    resources: SharedResources
+    earlier: NodeReport
+    read_round_figures: Callable[[], Awaitable[Sequence[LedgerMetrics]]]
+
+    @property
+    def seconds(self) -> float:
+        """The timeout for one request."""
+        return self.network.probe.timeout
+
+    async def read_figures(self) -> Sequence[LedgerMetrics]:
+        """Return this round's metrics of all nodes."""
+        return await self.read_round_figures()
+
+    async def forward_port(self, port: int) -> Target:
+        """Return the target for a port of the node's pod. Raise NotAskedError."""
+        return await self.resources.load((self.node, port), lambda: self._open_port(port))
+
+    async def read_secret(self, name: str) -> Mapping[str, bytes]:
+        """Return the data of a Secret in the node's namespace. Raise NotAskedError."""
+        return await self.resources.load((self.node.cluster, self.node.namespace, name), lambda: self._get_secret(name))
+
+    async def share(self, open_shared: Callable[[NodeSession], AbstractAsyncContextManager[_Shared]]) -> _Shared:
+        """Enter `open_shared(self)` for the rest of the round."""
+        key = (self.node, open_shared)
+        return await self.resources.load(key, lambda: self.resources.enter(self.node, open_shared(self)))
+
+    async def _open_port(self, port: int) -> Target:
+        namespace = self.node.namespace
+        try:
+            async with asyncio.timeout(self.seconds):
+                local_port = await self.resources.enter(self.node, self.client.forward_port(namespace, self.pod, port))
+        except ApiError as error:
+            if error.status == 403:
+                detail = f"you need permission to forward ports in namespace {namespace}"
+                raise NotAskedError("forbidden", detail, is_about_port=True) from None
+            raise NotAskedError("unreachable", error.message, is_about_port=True) from None
+        except OSError:
+            detail = f"the cluster did not forward a port within {self.seconds:g} s"
+            raise NotAskedError("unreachable", detail, is_about_port=True) from None
+        return Target("localhost", local_port, "127.0.0.1", Dialer(), self.seconds)
+
+    async def _get_secret(self, name: str) -> dict[str, bytes]:
+        namespace = self.node.namespace
+        try:
+            async with asyncio.timeout(self.seconds):
+                secret = KubeObject(await self.client.get(ObjectRef("v1", "Secret", name, namespace)))
+        except ApiError as error:
+            if error.status == 403:
+                detail = f"you need permission to get Secrets in namespace {namespace}"
+                raise NotAskedError("forbidden", detail) from None
+            raise NotAskedError("unreachable", error.message) from None
+        except OSError:
+            raise NotAskedError("unreachable", f"the cluster did not respond within {self.seconds:g} s") from None
+        if not secret.data:
+            raise NotAskedError("missing", f"Secret {name} is missing from namespace {namespace}")
+        return {key: base64.b64decode(value) for key, value in secret.data.items()}
+
+
+async def ask_questions(session: NodeSession, questions: Sequence[Question], *, is_quiet: bool) -> NodeReport:
+    """Ask a node the questions for its role, and merge the reports.
+
+    With `is_quiet`, the questions that the node would log are left out, and the earlier report fills the gaps.
+    """
+    own_questions = [question for question in questions if session.node.role in question.roles]
+    asked = [question for question in own_questions if not (is_quiet and question.is_logged)]
+    reports = await gather_or_stop(*(_ask_question(session, question) for question in asked))
+    trials = tuple(trial for report in reports for trial in report.trials)
+    activity = next((report.activity for report in reports if report.activity is not None), None)
+    configurations = tuple(one for report in reports for one in report.configurations)
+    if len(asked) == len(own_questions):
+        return NodeReport(trials, activity, configurations)
+    earlier = session.earlier
+    return NodeReport(trials or earlier.trials, activity or earlier.activity, configurations or earlier.configurations)
+
+
+async def _ask_question(session: NodeSession, question: Question) -> NodeReport:
+    try:
+        return await question.ask(session)
+    except (NotAskedError, ProbeError, GrpcError, OSError):
+        return NodeReport()
