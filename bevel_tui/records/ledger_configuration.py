@@ -59,13 +59,27 @@ class LedgerChange:
     """The settings that one block changed.
 
     `time` is in seconds since the epoch. `block` and `time` are None if the ledger does not say. `signers` holds the
-    organizations or nodes that signed or voted for the change, under the preset's names if they have one.
+    organizations or nodes that signed or voted for the change, under the preset's names if they have one. `advice`
+    says how to undo it with the ledger's own tools.
     """
 
     settings: tuple[SettingChange, ...]
     block: int | None = None
     time: float | None = None
     signers: tuple[str, ...] = ()
+    advice: str = ""
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
+class PresetDifference:
+    """A setting that differs from the preset. `change.old` is the preset's value, and `change.new` is the ledger's.
+
+    `advice` says what to do if a deployment cannot restore the preset's value, and is empty if it can.
+    """
+
+    change: SettingChange
+    advice: str = ""
 
 
 @with_config(_STRICT)
@@ -74,13 +88,14 @@ class BlockingSetting:
     """A current setting that stops transactions by itself, so that no failed request is needed as evidence.
 
     `reason` says why, as a sentence without a full stop. `organization` is the only organization whose clients it
-    stops, or empty if it stops all.
+    stops, or empty if it stops all. `advice` says how to correct it with the ledger's own tools.
     """
 
     field: str
     stage: AffectedStage
     reason: str
     organization: str = ""
+    advice: str = ""
 
 
 @with_config(_STRICT)
@@ -101,6 +116,7 @@ class LedgerConfiguration:
     changes: tuple[LedgerChange, ...] = ()
     blocking: tuple[BlockingSetting, ...] = ()
     unread: str = ""
+    differences: tuple[PresetDifference, ...] = ()
 
     def find_setting(self, field: str) -> LedgerSetting | None:
         """Return the setting with the given key, or None."""

@@ -1,0 +1,1 @@
+"""Evaluate what the ledgers report about their own configuration: recent changes, and differences from the preset."""

@@ -1,0 +1,27 @@
+"""Select the ledger configurations in a snapshot. Several nodes may report the same one, and some may be behind."""
+
+from __future__ import annotations
+
+from bevel_tui.records.ledger_configuration import BlockingSetting, LedgerConfiguration
+from bevel_tui.records.snapshot import Snapshot
+
+
+def list_configurations(snapshot: Snapshot, network: str) -> list[LedgerConfiguration]:
+    """Return the newest configuration of each channel and contract of the named network that a node has reported."""
+    newest: dict[tuple[str, str], LedgerConfiguration] = {}
+    for answer in snapshot.answers:
+        for configuration in answer.configurations if answer.network == network else ():
+            place = (configuration.channel, configuration.contract)
+            if place not in newest or _rank(configuration) > _rank(newest[place]):
+                newest[place] = configuration
+    return [newest[place] for place in sorted(newest)]
+
+
+def _rank(configuration: LedgerConfiguration) -> tuple[bool, int, int]:
+    return not configuration.unread, configuration.sequence or 0, len(configuration.changes)
+
+
+def list_blocking_settings(snapshot: Snapshot, network: str) -> list[tuple[LedgerConfiguration, BlockingSetting]]:
+    """Return the settings that stop transactions by themselves, each with the configuration that it is part of."""
+    configurations = list_configurations(snapshot, network)
+    return [(configuration, blocking) for configuration in configurations for blocking in configuration.blocking]
