@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.network.load import load
+from bevel_tui.platforms.common.pod_commands import FailedNodes
 from bevel_tui.platforms.fabric.health.transaction import command, evaluate, list_calls
 from bevel_tui.records.checks import CheckResult
 
@@ -30,11 +31,17 @@ REFUSED = (
 INVALID = """INFO 001 ClientWait -> txid [a3256c07] committed with status (ENDORSEMENT_POLICY_FAILURE) at peer0:7051
 Error: transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)"""
 
-needs_jq = pytest.mark.skipif(shutil.which("jq") is None, reason="needs jq")
+pytestmark = pytest.mark.skipif(shutil.which("jq") is None, reason="needs jq")
 
 PEER = """#!/bin/sh
 echo "$*" >> "$CALLS"
-if [ "$(wc -l < "$CALLS")" -le "${FAILED_LAUNCHES:-0}" ]; then
+for address in ${STOPPED:-}; do
+  case "$*" in
+    *"-o $address"*) echo "Error: error getting broadcast client: orderer client failed to connect to $address" >&2; exit 1 ;;
+    *"--peerAddresses $address"*) echo "Error: error getting endorser client for query: endorser client failed to connect to $address" >&2; exit 1 ;;
+  esac
+done
+if [ "$1" = chaincode ] && [ "$(grep -c ^chaincode "$CALLS")" -le "${FAILED_LAUNCHES:-0}" ]; then
   echo 'Error: error in simulation: could not launch chaincode a_1: dial tcp: lookup cc-a.supplychain-net.svc: no such host' >&2
   exit 1
 fi
@@ -46,14 +53,15 @@ case "$*" in
     fi
     printf '%s' "$CONFIG" > "$4" ;;
   *GetBlockByTxID*) printf '%s\\n' "$BLOCK" ;;
-  *' query '* | *'chaincode query'*) printf '%s\\n' "$METADATA_SAID" >&2 ;;
+  *'chaincode query'*GetMetadata*) printf '%s\\n' "$METADATA_SAID" >&2 ;;
+  *'chaincode query'*) ;;
   *) printf '%s\\n' "$INVOKE_SAID" >&2 ;;
 esac
 """
 
 
 def send(
-    tmp_path: Path, check: str = "", *, name: str = "fabric-chaincode", **said: str
+    tmp_path: Path, check: str = "", *, name: str = "fabric-chaincode", failed: FailedNodes = (), **said: str
 ) -> tuple[CheckResult, list[str]]:
     """The result, and the arguments of every `peer` command."""
     text = Path(f"presets/{name}.yaml").read_text()
@@ -63,8 +71,9 @@ def send(
         (tmp_path / program).write_text(script)
         (tmp_path / program).chmod(0o755)
     network = load(str(preset))
-    (call,) = list_calls(network, {"supplychain", "carrier"})
-    wanted = command(network, call)
+    (call,) = list_calls(network, {"supplychain", "carrier"}, failed)
+    wanted = command(network, call, failed)
+    said = {"CONFIG": make_config_block("carrier", "supplychain"), **said}
     environment = {"METADATA_SAID": KNOWN, "INVOKE_SAID": SENT, "BLOCK": "0a44088a0312205ac9", **said}
     done = subprocess.run(
         ["/bin/sh", "-c", wanted.script.replace("/tmp/", f"{tmp_path}/")],
@@ -121,7 +130,6 @@ def make_config_block(*members: str) -> str:
     return json.dumps({"data": {"data": [{"payload": {"data": {"config": config}}}]}})
 
 
-@needs_jq
 def test_without_a_chaincode_the_endorsers_are_trusted_as_the_channel_says(tmp_path: Path) -> None:
     found, calls = send(tmp_path, name="fabric-two-clusters", CONFIG=make_config_block("carrier", "supplychain"))
     assert found.status == "ok"
@@ -130,7 +138,6 @@ def test_without_a_chaincode_the_endorsers_are_trusted_as_the_channel_says(tmp_p
     assert [Path(file).read_text() for file in trusted] == ["CA of supplychain\n", "CA of carrier\n"]
 
 
-@needs_jq
 def test_the_transaction_waits_for_a_cached_dns_failure_to_expire(tmp_path: Path) -> None:
     config = make_config_block("carrier", "supplychain")
     found, _ = send(tmp_path, name="fabric-two-clusters", CONFIG=config, FAILED_LOOKUPS="2")
@@ -140,7 +147,7 @@ def test_the_transaction_waits_for_a_cached_dns_failure_to_expire(tmp_path: Path
 @pytest.mark.parametrize("check", ["", "      check: [ReadAsset, asset1]\n"], ids=["query", "invoke"])
 @pytest.mark.parametrize(("seconds", "status"), [("30", "ok"), ("0", "failed")])
 def test_the_transaction_waits_until_a_restored_peer_can_resolve_its_chaincode(tmp_path, check, seconds, status):
-    found, _ = send(tmp_path, check, FAILED_LAUNCHES="1", PATIENCE=seconds)
+    found, _ = send(tmp_path, check, FAILED_LAUNCHES="2", PATIENCE=seconds)
     assert found.status == status
 
 
@@ -152,20 +159,44 @@ def test_a_peer_name_that_never_resolves_is_reported(tmp_path: Path) -> None:
     )
 
 
-@needs_jq
 def test_nothing_is_submitted_if_an_endorser_has_not_joined(tmp_path: Path) -> None:
     found, calls = send(tmp_path, name="fabric-two-clusters", CONFIG=make_config_block("supplychain"))
-    assert (
-        found.summary
-        == "a transaction from supplychain was not accepted: carrier is not a member of channel allchannel"
-    )
+    assert found.status == "failed"
+    assert found.summary.endswith(": carrier is not a member of channel allchannel")
     assert not any(" invoke " in call for call in calls)
+
+
+EITHER = "      endorsement: \"OR('supplychainMSP.peer','carrierMSP.peer')\"\n"
+
+
+def test_a_peer_that_does_not_respond_is_left_out_if_the_policy_allows(tmp_path: Path) -> None:
+    found, calls = send(tmp_path, EITHER, STOPPED="peer0.carrier-net")
+    assert found.status == "ok"
+    assert "carrier" not in invoked(calls)
+
+
+def test_a_failed_peer_is_neither_asked_nor_used_to_send(tmp_path: Path) -> None:
+    found, calls = send(tmp_path, EITHER, failed={("supplychain", "peer0"), ("supplychain", "peer1")})
+    assert found.status == "ok"
+    assert not any("--peerAddresses peer0.supplychain-net" in call for call in calls)
+
+
+def test_nothing_is_submitted_with_too_few_endorsers(tmp_path: Path) -> None:
+    found, calls = send(tmp_path, STOPPED="peer0.carrier-net")
+    assert found.code == "ledger-refused-transaction"
+    assert not any(" invoke " in call for call in calls)
+
+
+def test_one_working_orderer_is_enough(tmp_path: Path) -> None:
+    found, calls = send(tmp_path, name="fabric-two-clusters", failed={("supplychain", "orderer1")}, STOPPED="orderer2.")
+    assert found.status == "ok"
+    assert [re.findall(r"-o (\w+)", call) for call in calls if " invoke " in call] == [["orderer2"], ["orderer3"]]
 
 
 @pytest.mark.parametrize(
     ("said", "code", "words"),
     [
-        ({"METADATA_SAID": DOWN}, "ledger-refused-transaction", "chaincode assettransfer is not responding at peer0."),
+        ({"METADATA_SAID": DOWN}, "ledger-refused-transaction", "endorse chaincode assettransfer; it fails at peer0."),
         ({"INVOKE_SAID": REFUSED}, "ledger-refused-transaction", "SERVICE_UNAVAILABLE -- no Raft leader"),
         ({"INVOKE_SAID": INVALID}, "ledger-refused-transaction", "(ENDORSEMENT_POLICY_FAILURE)"),
         ({"BLOCK": ""}, "ledger-lost-transaction", "could not be read from the peers of supplychain, carrier"),

@@ -79,8 +79,16 @@ async def test_a_node_without_the_transaction_is_named() -> None:
         assert reader.url in found.summary
 
 
-async def test_a_refusal_is_told_in_the_nodes_words() -> None:
-    async with Node(eth_sendRawTransaction=ValueError("Gas price below configured minimum gas price")) as sender:
+@pytest.mark.parametrize(
+    ("error", "status"),
+    [
+        ("Gas price below configured minimum gas price", "skipped"),
+        ("Sender account not authorized to send transactions", "skipped"),
+        ("Transaction pool is disabled", "failed"),
+    ],
+)
+async def test_a_refusal_fails_the_check_unless_it_is_about_our_account(error: str, status: str) -> None:
+    async with Node(eth_sendRawTransaction=ValueError(error)) as sender:
         found = await prove(sender, [sender], 1.0)
-    assert found.code == "ledger-refused-transaction"
-    assert "Gas price below configured minimum gas price" in found.summary
+    assert found.status == status
+    assert error in found.summary

@@ -46,7 +46,7 @@ async def prove(run: Rehearsal, *clusters: str) -> CheckResult:
     }
     send = platform(run.network.platform.type).checks().pod_transaction
     assert send is not None
-    return await send(run.network, ClusterPods(run.network, accesses))
+    return await send(run.network, ClusterPods(run.network, accesses), ())
 
 
 async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(tmp_path: Path) -> None:
@@ -84,8 +84,7 @@ async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(tmp_pa
         await run.box.clients[run.contexts["west"]].delete(ref("ConfigMap", INSIDE_NAMESPACE, INSIDE))
 
         found = await prove(run, "west")
-        assert (found.status, found.cluster) == ("skipped", "east")
-        assert "supplychain" in found.summary
+        assert (found.status, found.cluster) == ("ok", "west")
 
         client: Any = run.box.clients[run.contexts["west"]]
         await client.delete(ref("Deployment", "carrier-net", "cc-assettransfer"))

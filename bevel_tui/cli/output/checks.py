@@ -13,6 +13,7 @@ from dataclasses import replace
 
 from bevel_tui.cli.output.ledger_line import print_ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.problem import Problem
@@ -20,7 +21,7 @@ from bevel_tui.views import host_table
 from bevel_tui.views.checks import about, cells, format_phases, ordered
 from bevel_tui.views.host_rows import HostRow, fold_rows, is_bad, list_rows_by_origin
 from bevel_tui.views.problems import draw_problem, from_check
-from bevel_tui.views.state_labels import Line, Span, plural, strip_styles, word
+from bevel_tui.views.state_labels import Line, Span, clean, plural, strip_styles, word
 from bevel_tui.views.text_width import Canvas, wrap
 
 JSON_VERSION = 1
@@ -57,6 +58,9 @@ def text(
         _print_all(printer, results, simulated)
     else:
         print_reachability(printer, results)
+    for result in results:
+        if (result.id, result.status) == (TRANSACTION, "skipped"):
+            printer.line(("Test", "bold"), "    ", printer.sign("skipped"), clean(result.summary), hang=10)
     note = "; simulated clusters" if simulated and not wide else ""
     printer.line(f"Checks: {format_check_counts(results)}{note}{'' if wide else '; -o wide lists each check'}")
 

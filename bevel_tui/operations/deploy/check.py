@@ -12,7 +12,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.diagnosis.refused_deployments import warn_about_refusals
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.probe.check_step import CheckSettings, check_unmanaged_cluster, run_checks
-from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health
+from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health, list_failed_nodes
 from bevel_tui.operations.deploy.propose import list_failed_checks, make_partial_proposal
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -46,7 +46,7 @@ async def check_network(run: Run) -> bool:
         together=True,
         here=run.options.vantage != "clusters",
         inside=run.options.vantage in ("clusters", "both"),
-        transaction=run.options.transaction,
+        transaction=partial(list_failed_nodes, run.proposal, run.clusters) if run.options.transaction else None,
         evaluate=partial(check_ledger_health, run.proposal, run.clusters, retry=run.options.retry),
     )
 

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Literal, Protocol
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
-from bevel_tui.platforms.common.pod_commands import PodRunner
+from bevel_tui.platforms.common.pod_commands import FailedNodes, PodRunner
 from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HostProbe
@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 
 #: (network, sending node, nodes that must receive the transaction) -> result
 BetweenNodes = Callable[["Network", NodeInterface, Sequence[NodeInterface]], Coroutine[object, object, CheckResult]]
+#: (network, pod runner, nodes to avoid) -> result
+FromPod = Callable[["Network", PodRunner, FailedNodes], Coroutine[object, object, CheckResult]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -199,12 +201,12 @@ class Checks:
     """The `Endpoint.probe` value of the interfaces that accept transactions."""
     private_transaction: PrivateTransaction | None = None
     """Sends a transaction that only some organizations can read."""
-    pod_transaction: Callable[[Network, PodRunner], Coroutine[object, object, CheckResult]] | None = None
+    pod_transaction: FromPod | None = None
     """Sends a transaction from a pod in a cluster that has the keys, and looks for it in the other clusters.
 
     See `platforms.common.pod_commands`. If a platform also has `transaction`, both are sent.
     """
-    transaction_inside: Callable[[Network, PodRunner], Coroutine[object, object, CheckResult]] | None = None
+    transaction_inside: FromPod | None = None
     """Replaces `transaction` if the gateways do not expose an interface for it (``exposure.rpc: none``)."""
     no_transaction: str = ""
     """The reason why no transaction can be sent, for platforms with neither `transaction` nor `pod_transaction`."""

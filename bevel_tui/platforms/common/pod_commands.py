@@ -1,10 +1,10 @@
 """Run commands in pods, for checks that need keys which must not leave the cluster.
 
 If a platform's nodes accept transactions only from clients with a key, it sets `Checks.pod_transaction` to a coroutine function
-`(network, pods) -> CheckResult`. The function uses `pods` to run a `PodCommand` where the key is stored, reads the script's
+`(network, pods, failed) -> CheckResult`. The function uses `pods` to run a `PodCommand` where the key is stored, reads the script's
 output, and reports the result:
 
-    async def prove(network: Network, pods: Pods) -> CheckResult:
+    async def prove(network: Network, pods: PodRunner, failed: FailedNodes = ()) -> CheckResult:
         answer = await pods.run(PodCommand(cluster="east", namespace="supply", role="ledger-transaction", ...))
         if problem := answer.problem:
             return report_pod_problem(network, "east", problem)
@@ -16,7 +16,7 @@ container is simulated by `CONTAINERS["role <role>"]` in `sandbox/ledgers/LEDGER
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Protocol
 
@@ -32,6 +32,11 @@ if TYPE_CHECKING:
 UNFINISHED = "script-unfinished"
 #: a volume of the pod
 Mount = JobVolume
+
+#: (organization, release) of the nodes that are known not to take part. A test transaction avoids them, as clients do.
+FailedNodes = Collection[tuple[str, str]]
+#: the facts of a failed test transaction that the ledger has committed, but that some node has not received
+COMMITTED = {"committed": "yes"}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

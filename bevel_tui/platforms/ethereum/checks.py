@@ -225,7 +225,9 @@ CHECKS = Checks(
     health=pod_checks,
     transaction=_prove_transaction,
     private_transaction=_prove_private_transaction,
-    transaction_inside=lambda network, pods: pod_transaction.prove(network, pods, _choose_timeout(network)),
+    transaction_inside=lambda network, pods, failed: pod_transaction.prove(
+        network, pods, _choose_timeout(network), failed
+    ),
     transaction_probe=RPC,
     exposure_probes={RPC: exposure.probe_administration},
     find_exposures=exposure.find_exposures,

@@ -10,12 +10,20 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.pod_commands import PodCommand, PodOutput, PodRunner, nothing_sent, report_pod_problem
+from bevel_tui.platforms.common.pod_commands import (
+    COMMITTED,
+    FailedNodes,
+    PodCommand,
+    PodOutput,
+    PodRunner,
+    nothing_sent,
+    report_pod_problem,
+)
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.names import NODE_CHARTS
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.platforms.ethereum.transaction import LOST_REMEDY, REFUSED_REMEDY, sign_new_transaction
+from bevel_tui.platforms.ethereum.transaction import LOST_REMEDY, describe_refusal, sign_new_transaction
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
@@ -25,23 +33,24 @@ from bevel_tui.records.text.shell import read_script
 ROLE = "ethereum-transaction"
 
 
-def _list_nodes(network: Network, pods: PodRunner) -> list[tuple[str, str, str]]:
-    """Return (cluster, namespace, address) for each of this operator's nodes."""
+def _list_nodes(network: Network, pods: PodRunner, failed: FailedNodes) -> list[tuple[str, str, str]]:
+    """Return (cluster, namespace, address) for each of this operator's nodes that has not failed."""
     nodes = []
     for organization in network.organizations:
         namespace = namespace_of(network, organization)
         for release in releases(network, organization):
-            if organization.managed and organization.cluster in pods.clusters and release.chart in NODE_CHARTS:
+            is_usable = release.chart in NODE_CHARTS and (organization.name, release.name) not in failed
+            if organization.managed and organization.cluster in pods.clusters and is_usable:
                 address = f"{full_name(release.chart, release.name)}.{namespace}:{HTTP_PORT}"
                 nodes.append((organization.cluster, namespace, address))
     return nodes
 
 
-async def prove(network: Network, pods: PodRunner, timeout_seconds: float) -> CheckResult:
+async def prove(network: Network, pods: PodRunner, timeout_seconds: float, failed: FailedNodes = ()) -> CheckResult:
     """Send a transaction to the first node, and wait up to `timeout_seconds` for it to reach each cluster's last node."""
     from eth_hash.auto import keccak
 
-    nodes = _list_nodes(network, pods)
+    nodes = _list_nodes(network, pods, failed) or _list_nodes(network, pods, ())
     if not nodes:
         return nothing_sent(network, network.clusters[0].name, "none of your nodes is in an accessible cluster")
     home, _, sender = nodes[0]
@@ -72,8 +81,7 @@ async def prove(network: Network, pods: PodRunner, timeout_seconds: float) -> Ch
     report = partial(CheckResult, id=TRANSACTION, cluster=home, target=sender, vantage=home)
     rejection = _find_value(answers[home], "refused")
     if rejection:
-        summary = f"{sender} did not accept a transaction: {rejection[:200]}"
-        return report(status="failed", summary=summary, code="ledger-refused-transaction", remedy=REFUSED_REMEDY)
+        return describe_refusal(report, sender, rejection[:200])
     answers |= {cluster: await run_pod(cluster) for cluster in readers if cluster != home}
     evidence = [f"transaction {transaction}"]
     for cluster, answer in answers.items():
@@ -92,7 +100,8 @@ def _evaluate_pod_results(
     missing = [cluster for cluster, block in blocks.items() if block is None]
     if missing:
         summary = f"a transaction sent in {home} could not be read in {', '.join(missing)} within {took:.0f} s"
-        return report(status="failed", summary=summary, code="ledger-lost-transaction", remedy=LOST_REMEDY)
+        facts = COMMITTED if any(blocks.values()) else {}
+        return report(status="failed", summary=summary, code="ledger-lost-transaction", remedy=LOST_REMEDY, facts=facts)
     summary = f"a transaction sent in {home} was read in {', '.join(blocks)} after {took:.1f} s (block {blocks[home]})"
     return report(status="ok", summary=summary)
 

@@ -1,7 +1,7 @@
 """Test a ledger by sending a zero-value transaction to one Ethereum node and reading it from the others.
 
-The transaction is signed with a throwaway account that has no balance, so the chain must accept transactions without a
-fee, as Bevel's chains do.
+The transaction is signed with a throwaway account that has no balance. If the chain charges fees or restricts senders,
+the test is skipped, because that says nothing about other clients.
 """
 
 from __future__ import annotations
@@ -10,9 +10,10 @@ import asyncio
 import contextlib
 import json
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 
+from bevel_tui.platforms.common.pod_commands import COMMITTED
 from bevel_tui.platforms.ethereum.probes import call
 from bevel_tui.reachability.ledger_probes import TRANSACTION, NodeInterface
 from bevel_tui.reachability.protocols.streams import ProbeError
@@ -25,8 +26,14 @@ GAS = 21000
 #: seconds between polls for the transaction
 PAUSE = 0.5
 
-REFUSED_REMEDY = (
-    "If the node requires a fee, use a funded account. Chains created by Bevel's charts do not charge fees."
+#: Errors which only say that our throwaway account may not send, because it cannot pay or is not permitted.
+#: [besu: RpcErrorType.java; quorum: core/error.go, permission/core/permissions.go]
+_ACCOUNT_ERRORS = (
+    "gas price below",
+    "upfront cost exceeds",
+    "insufficient funds",
+    "not authorized",
+    "does not have permission",
 )
 LOST_REMEDY = (
     "Check whether blocks are being created (ledger-grows), and whether these nodes have received them (ledger-blocks)."
@@ -52,9 +59,7 @@ async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], timeout
         chain_id = int(str(await call_node(sender, "eth_chainId")), 16)
         transaction = str(await call_node(sender, "eth_sendRawTransaction", sign_new_transaction(chain_id)))
     except ProbeError as error:
-        summary = f"{sender.url} did not accept a transaction: {error.words}"
-        code = "ledger-refused-transaction"
-        return report(status="failed", summary=summary, code=code, evidence=error.evidence, remedy=REFUSED_REMEDY)
+        return describe_refusal(partial(report, evidence=error.evidence), sender.url, error.words)
     blocks = await gather_or_stop(
         *(wait_for_inclusion(reader, transaction, started + timeout_seconds) for reader in readers)
     )
@@ -69,10 +74,28 @@ async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], timeout
             summary=f"a transaction sent in {sender.cluster} could not be read from {missing} within {took:.0f} s",
             code="ledger-lost-transaction",
             evidence=evidence,
+            facts=COMMITTED if await _is_included(sender, transaction, blocks) else {},
         ).with_advice(LOST_REMEDY, build_json_request(sender.url, body) if sender.trust is None else None)
     clusters = ", ".join(dict.fromkeys(reader.cluster for reader in readers))
     summary = f"a transaction sent in {sender.cluster} was read in {clusters} after {took:.1f} s (block {blocks[0]})"
     return report(status="ok", summary=summary, evidence=evidence)
+
+
+def describe_refusal(report: Callable[..., CheckResult], node: str, error: str) -> CheckResult:
+    """Return the result for a transaction that `node` has rejected with `error`."""
+    if any(words in error.lower() for words in _ACCOUNT_ERRORS):
+        reason = f"{node} accepts none from a new account without funds ({error})"
+        return report(status="skipped", summary=f"no transaction was sent: {reason}")
+    return report(
+        status="failed",
+        summary=f"{node} did not accept a transaction: {error}",
+        code="ledger-refused-transaction",
+        remedy="To find the cause, run bevel-tui diagnose.",
+    )
+
+
+async def _is_included(sender: NodeInterface, transaction: str, blocks: Sequence[int | None]) -> bool:
+    return any(blocks) or await wait_for_inclusion(sender, transaction, 0.0) is not None
 
 
 async def call_node(node: NodeInterface, method: str, *params: object) -> object:

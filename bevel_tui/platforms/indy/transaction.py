@@ -13,6 +13,8 @@ from typing import TYPE_CHECKING
 from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_commands import (
+    COMMITTED,
+    FailedNodes,
     Mount,
     PodCommand,
     PodOutput,
@@ -45,10 +47,10 @@ _WRITE = read_script(__file__, "write_identity.sh")
 _READ = read_script(__file__, "read_identity.sh")
 
 
-async def prove(network: Network, pods: PodRunner) -> CheckResult:
+async def prove(network: Network, pods: PodRunner, failed: FailedNodes = ()) -> CheckResult:
     """Write an identity from a trustee's cluster, and read it back from every other cluster.
 
-    If there is only one cluster, read it back from that one.
+    If there is only one cluster, read it back from that one. The client itself avoids the `failed` nodes.
     """
     clusters = frozenset(pods.clusters)
     ours = [o for o in network.organizations if o.managed and o.cluster in clusters]
@@ -111,7 +113,7 @@ def _evaluate_pod_results(
             "ledger-lost-transaction",
             (*evidence, *(f"{cluster}: {_find_error_message(answers[cluster])}" for cluster in missing)),
             "Check whether pods in that cluster can reach the addresses in the pool's genesis.",
-        )
+        ).model_copy(update={"facts": dict(COMMITTED)})
     if found_in:
         summary = f"an identity written in {trustee.cluster} was read in {', '.join(found_in)} after {took:.1f} s"
     else:

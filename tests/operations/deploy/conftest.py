@@ -714,7 +714,7 @@ class MemoryReach:
     def agreement(self, cluster: str, rounds: CheckRounds) -> list[CheckResult]:
         return []
 
-    async def transactions(self, rounds: CheckRounds) -> list[CheckResult]:
+    async def transactions(self, rounds: CheckRounds, failed: object = ()) -> list[CheckResult]:
         self.transactions_sent += 1
         return [
             CheckResult(id="ledger-transaction", cluster="east", target="supply", status="ok", summary="it was read")

@@ -24,6 +24,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
 from bevel_tui.operations.deploy.run.wait_for_nodes import NodeWait, is_ledger_new, wait_until_caught_up
 from bevel_tui.plan.graph import Plan
+from bevel_tui.platforms.common.pod_commands import FailedNodes
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import Ready
 from bevel_tui.records.checks import CheckResult
@@ -48,7 +49,7 @@ class CheckSettings:
     - `here`: report the results of checks from this machine
     - `inside`: also run checks from pods
     - `ready`: waits until an endpoint can be checked
-    - `transaction`: send a test transaction
+    - `transaction`: if set, a test transaction is sent, which avoids the nodes that this function returns
     - `evaluate`: computes the final line from all results, replacing the default summary, and may revise some of them
     """
 
@@ -63,7 +64,7 @@ class CheckSettings:
     here: bool = True
     inside: bool = False
     ready: Ready | None = None
-    transaction: bool = False
+    transaction: Callable[[Sequence[CheckResult]], Awaitable[FailedNodes]] | None = None
     evaluate: Callable[[Sequence[CheckResult], _Report], Awaitable[CheckResult | None]] | None = None
 
 
@@ -249,7 +250,8 @@ async def _check_with_others(
             rounds.add_result(result)
             report(result)
     if settings.transaction and rounds.first(step.cluster):
-        for result in await settings.reach.transactions(rounds):
+        failed = await settings.transaction(rounds.list_results())
+        for result in await settings.reach.transactions(rounds, failed):
             rounds.add_result(result)
             report(result)
     rounds.end.leave(step.id)

@@ -26,6 +26,7 @@ from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.network_facts import describe_network
+from bevel_tui.platforms.common.pod_commands import FailedNodes
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.network_record import HOME
@@ -129,6 +130,16 @@ async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluste
     """Return the health of the network's nodes. The caller must be the run that holds the Lease."""
     snapshot = await _read_snapshot(proposal, clusters, (), holds_lease=True)
     return evaluate_health(snapshot, snapshot.networks[0])
+
+
+async def list_failed_nodes(
+    proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult]
+) -> FailedNodes:
+    """Return the nodes that are known not to take part, taking the `results` of the checks into account."""
+    snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=False)
+    end_observation()
+    health = evaluate_health(snapshot, snapshot.networks[0])
+    return {(state.node.organization, state.node.release) for state in health.nodes if state.state == "down"}
 
 
 async def _read_snapshot(

@@ -22,7 +22,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.probe import exposure
 from bevel_tui.operations.deploy.run.check_barriers import NOTHING_TO_PROBE, CheckRounds
 from bevel_tui.platforms.common.checks import BetweenNodes, Checks, ReachedNode
-from bevel_tui.platforms.common.pod_commands import PodRunner, nothing_sent
+from bevel_tui.platforms.common.pod_commands import FailedNodes, PodRunner, nothing_sent
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import SOCKETS, Ready, ReportRetry, check_cluster
 from bevel_tui.reachability.connection_probes import CONNECTIONS
@@ -420,13 +420,16 @@ class LiveReachability:
         """Compare a cluster's nodes with all others to detect a different ledger, diverging state or missing peers."""
         return [result for compare in self._checks.compare for result in compare(rounds.results, cluster)]
 
-    async def transactions(self, rounds: CheckRounds) -> list[CheckResult]:
+    async def transactions(self, rounds: CheckRounds, failed: FailedNodes = ()) -> list[CheckResult]:
         """Send the platform's zero-value test transactions, and return one result for each kind."""
         results = []
         has_routes = self._network.exposure.rpc != "none"
         pod_transaction = self._checks.pod_transaction if has_routes else self._checks.transaction_inside
         if self._checks.transaction is not None:
-            nodes = await self._list_reached_nodes(rounds)
+            reached = await self._list_reached_nodes(rounds)
+            nodes = [
+                one for one in reached if (one.endpoint.organization, one.endpoint.release) not in failed
+            ] or reached
             if has_routes:
                 results.append(await self._send_between_nodes(rounds, nodes, self._checks.transaction))
             if self._checks.private_transaction is not None:
@@ -434,7 +437,7 @@ class LiveReachability:
                 private = await self._checks.private_transaction(self._network, nodes, reports, rounds.endpoints)
                 results += [private] if private is not None else []
         if pod_transaction is not None:
-            results.append(await pod_transaction(self._network, self._make_pod_runner()))
+            results.append(await pod_transaction(self._network, self._make_pod_runner(), failed))
         if not results:
             reason = self._checks.no_transaction or f"bevel-tui cannot send a transaction on {self._platform.title}"
             results.append(self._describe_nothing_sent(rounds, reason))
@@ -464,8 +467,10 @@ class LiveReachability:
         """Send a transaction from one cluster to all others, or between two nodes if there is only one cluster."""
         nodes = [node.interface for node in reached]
         receivers = [node for node in nodes[1:] if node.cluster != nodes[0].cluster] or nodes[1:]
-        if self._network.platform.joins_chain:  # a receipt shows that the partners' validators got the transaction
+        if self._network.platform.joins_chain or self._options.transaction:  # a receipt is all that a client needs
             receivers = receivers or nodes
+        if not nodes:
+            return self._describe_nothing_sent(rounds, "no node is reachable from this machine")
         if not receivers:
             return self._describe_nothing_sent(rounds, "fewer than two nodes are reachable from this machine")
         one_each = {node.cluster: node for node in reversed(receivers)}

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.platforms.common.pod_commands import FailedNodes
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import DnsRecord
 from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
@@ -105,8 +106,8 @@ class Reachability(Protocol):
         """Check that a cluster's nodes have the same ledger as the nodes in all other clusters."""
         ...
 
-    async def transactions(self, rounds: CheckRounds) -> list[CheckResult]:
-        """Send a transaction in one cluster and check that all others receive it.
+    async def transactions(self, rounds: CheckRounds, failed: FailedNodes = ()) -> list[CheckResult]:
+        """Send a transaction in one cluster and check that all others receive it, except for the `failed` nodes.
 
         No other check writes to the ledger.
         """

@@ -8,6 +8,7 @@ from __future__ import annotations
 import base64
 import json
 
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.protobuf import encode
 from bevel_tui.records.restricted_job import MARK
 from bevel_tui.records.steps import ObjectRef
@@ -27,33 +28,19 @@ async def simulate(context: PodContext) -> None:
     name = context.env["CHAINCODE"]
     channel_name = context.env["CHANNEL"]
     try:
-        for line in await _send_transaction(context, name, channel_name):
-            context.log(f"{MARK} {line}")
+        await _send_transaction(context, name, channel_name)
     except ContainerFailed as error:
         context.log(f"{MARK} refused {name} {error.message}")
 
 
-async def _send_transaction(context: PodContext, name: str, channel_name: str) -> list[str]:
+async def _send_transaction(context: PodContext, name: str, channel_name: str) -> None:
     world = context.world
-    peers = dict[str, str]()
     require_msp(context, context.env["CORE_PEER_MSPCONFIGPATH"], "error getting default signer")
-    fetched = await _fetch_authorities(context, channel_name) if context.env["MSP_IDS"] else {}
-    for endorser in context.env["ENDORSERS"].split():
-        organization, _, address = endorser.partition("=")
-        trust = fetched.get(organization) or context.files.get(
-            f"/keys/endorsers/{organization}/msp/cacerts/ca.crt", b""
-        )
-        peers[endorser] = await _connect_node(context, address, trust, "failed to retrieve endorser client")
-    channel = world.ledger(Ledgers).channels.get(channel_name)
-    if channel is None or any(peer not in channel.peers for peer in peers.values()):
-        raise context.fail(f"proposal failed with status: 500 - channel '{channel_name}' not found")
-    definition = _LIFECYCLE if name == "_lifecycle" else channel.committed.get(name)
-    if definition is None:
-        raise context.fail(f"endorsement failure during invoke: chaincode {name} not found")
-    for endorser, peer in peers.items():
-        problem = "" if definition is _LIFECYCLE else find_launch_problem(world, name, definition, peer)
-        if problem:
-            return [f'silent {endorser} endorsement failure during query: "error in simulation: {problem}"']
+    channel = await _fetch_configuration(context, channel_name)
+    peers = await _choose_endorsers(context, channel, name)
+    if len(peers) < int(context.env["NEEDED"]):
+        return
+    definition = _LIFECYCLE if name == "_lifecycle" else channel.committed[name]
     await _connect_orderer(context)
     replication.synchronize(world, channel, ends_election=True)
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
@@ -68,32 +55,64 @@ async def _send_transaction(context: PodContext, name: str, channel_name: str) -
     transaction = write_call(context, channel, name, arguments, version=definition.version, endorsers=peers.values())
     written = channel.head
     await world.clock.sleep(1.0)
-    lines = [f"sent {transaction} {name}:{arguments[0]} {started_at:.2f} {world.clock.now():.2f}"]
+    context.log(f"{MARK} sent {transaction} {name}:{arguments[0]} {started_at:.2f} {world.clock.now():.2f}")
     running = blocks.running_nodes(world, blocks.PEER_PORT)
     for endorser, peer in peers.items():
         has_block = peer in running and replication.read_copy(world, channel, peer).contains(written)
-        lines.append(
-            f"read {endorser} {_encode_header(number) if has_block else f'- no such transaction ID [{transaction}] in index'}"
-        )
-    return lines
+        outcome = _encode_header(number) if has_block else f"- no such transaction ID [{transaction}] in index"
+        context.log(f"{MARK} read {endorser} {outcome}")
 
 
-async def _fetch_authorities(context: PodContext, channel_name: str) -> dict[str, bytes]:
-    """Fetch the endorsers' TLS CA certificates from the channel configuration on the sender's own peer."""
+async def _fetch_configuration(context: PodContext, channel_name: str) -> SimulatedChannel:
+    """Return the channel, if one of the sender's own peers delivers its configuration."""
     trust = context.files.get(context.env["CORE_PEER_TLS_ROOTCERT_FILE"], b"")
-    peer = await _connect_node(context, context.env["CORE_PEER_ADDRESS"], trust, "deliver client failed to connect to")
     channel = context.world.ledger(Ledgers).channels.get(channel_name)
-    if channel is None or peer not in channel.peers:
-        raise context.fail("can't read the block: &{NOT_FOUND}")
-    if context.env["CORE_PEER_LOCALMSPID"] not in channel.members:
-        raise context.fail("can't read the block: &{FORBIDDEN}")
-    authorities = {}
-    for member in context.env["MSP_IDS"].split():
-        organization, _, msp = member.partition("=")
-        if msp not in channel.members:
-            raise context.fail(f"{organization} is not a member of channel {channel_name}")
-        authorities[organization] = await _find_authority(context, channel, msp)
-    return authorities
+    failure = context.fail("can't read the block: &{NOT_FOUND}")
+    for address in context.env["OWN_PEERS"].split():
+        try:
+            peer = await _connect_node(context, address, trust, "deliver client failed to connect to")
+        except ContainerFailed as error:
+            failure = error
+            continue
+        if channel is None or peer not in channel.peers:
+            continue
+        if context.env["CORE_PEER_LOCALMSPID"] not in channel.members:
+            raise context.fail("can't read the block: &{FORBIDDEN}")
+        return channel
+    raise failure
+
+
+async def _choose_endorsers(context: PodContext, channel: SimulatedChannel, name: str) -> dict[str, str]:
+    """Return the first peer of each organization that can endorse, by its entry in ``ENDORSERS``."""
+    chosen: dict[str, str] = {}
+    for endorser in context.env["ENDORSERS"].split():
+        organization = endorser.partition("=")[0]
+        if any(other.startswith(f"{organization}=") for other in chosen):
+            continue
+        try:
+            chosen[endorser] = await _query_endorser(context, channel, name, endorser)
+        except ContainerFailed as error:
+            context.log(f"{MARK} silent {endorser} {error.message}")
+    return chosen
+
+
+async def _query_endorser(context: PodContext, channel: SimulatedChannel, name: str, endorser: str) -> str:
+    organization, _, address = endorser.partition("=")
+    msp = dict(member.split("=") for member in context.env["MSP_IDS"].split())[organization]
+    if msp not in channel.members:
+        raise context.fail(f"{organization} is not a member of channel {context.env['CHANNEL']}")
+    trust = await _find_authority(context, channel, msp)
+    peer = await _connect_node(context, address, trust, "failed to retrieve endorser client")
+    if peer not in channel.peers:
+        raise context.fail(f"proposal failed with status: 500 - channel '{context.env['CHANNEL']}' not found")
+    if name == "_lifecycle":
+        return peer
+    if name not in channel.committed:
+        raise context.fail(f"endorsement failure during query: chaincode {name} not found")
+    problem = find_launch_problem(context.world, name, channel.committed[name], peer)
+    if problem:
+        raise context.fail(f'endorsement failure during query: "error in simulation: {problem}"')
+    return peer
 
 
 async def _find_authority(context: PodContext, channel: SimulatedChannel, msp: str) -> bytes:
@@ -104,16 +123,23 @@ async def _find_authority(context: PodContext, channel: SimulatedChannel, msp: s
     for peer, node in blocks.running_nodes(context.world, blocks.PEER_PORT).items():
         if identify_node(context.world, peer, blocks.PEER_PORT)[0] != msp:
             continue
-        secret = await node.site.client.get(ObjectRef("v1", "Secret", "admin-msp", node.pod["metadata"]["namespace"]))
-        certificate = base64.b64decode(secret["data"]["tlscacerts"]) if secret else b""
+        certificate = await _read_authority(node.site.client, node.pod["metadata"]["namespace"])
         if certificate and channel.trusts(msp, certificate):
             return certificate
     return b""
 
 
+async def _read_authority(client: ClusterClient, namespace: str) -> bytes:
+    secret = await client.get(ObjectRef("v1", "Secret", "admin-msp", namespace))
+    return base64.b64decode(secret["data"]["tlscacerts"]) if secret else b""
+
+
 async def _connect_orderer(context: PodContext) -> None:
     """Connect to the first orderer that responds."""
-    trust = context.files.get("/keys/orderer/tls/ca.crt", b"")
+    authorities = {context.files.get("/keys/orderer/tls/ca.crt", b"")}
+    for node in blocks.running_nodes(context.world, blocks.ORDERER_PORT).values():
+        authorities.add(await _read_authority(node.site.client, node.pod["metadata"]["namespace"]))
+    trust = b"\n".join(sorted(authorities))
     *other_addresses, last_address = context.env["ORDERERS"].split()
     for address in other_addresses:
         try:
