@@ -6,9 +6,9 @@ Only a recent block shows that a node follows the chain. ``eth_syncing`` is also
 
 from __future__ import annotations
 
-from bevel_tui.diagnosis.health.model import Availability, BrokenLink
+from bevel_tui.diagnosis.health.model import BrokenLink
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
-from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
+from bevel_tui.records.snapshot import LedgerMetrics
 
 #: Besu only logs the reason for a failed handshake at debug level [besu: EthProtocolManager.java].
 REMEDY = (
@@ -20,25 +20,14 @@ REMEDY = (
 _STUCK_SECONDS = 120.0
 
 
-def _has_recent_block(snapshot: Snapshot, shape: LedgerShape, state: NodeState, figures: LedgerMetrics) -> bool:
-    if not figures.height or figures.block_age is None:
-        return False
-    cluster = snapshot.cluster(state.cluster)
-    lead = min(cluster.access.skew or 0.0, 0.0) if cluster else 0.0
-    return not shape.is_overdue(figures.block_age + lead)
+def _has_recent_block(shape: LedgerShape, figures: LedgerMetrics) -> bool:
+    return bool(figures.height) and figures.block_age is not None and not shape.is_overdue(figures.block_age)
 
 
-def evaluate_following(snapshot: Snapshot, shape: LedgerShape, states: tuple[NodeState, ...]) -> Availability:
-    """Evaluate the chain's consensus. Our nodes can show that it works, but not that it has stopped."""
-    if any(_has_recent_block(snapshot, shape, state, figures) for state in states for figures in state.figures):
-        return Availability("yes")
-    return Availability("unknown", "no node has reported a recent block")
-
-
-def find_chain_link(snapshot: Snapshot, shape: LedgerShape, state: NodeState) -> BrokenLink | None:
+def find_chain_link(shape: LedgerShape, state: NodeState) -> BrokenLink | None:
     """Return why a node is not following the chain, or None if it is following or has not reported."""
     figures = state.find_figures("")
-    if figures is None or (figures.peers != 0 and _has_recent_block(snapshot, shape, state, figures)):
+    if figures is None or (figures.peers != 0 and _has_recent_block(shape, figures)):
         return None
     height = figures.height or 0
     best = figures.best_height

@@ -15,8 +15,6 @@ from bevel_tui.platforms.common.quorums import MIN_CLUSTERS, LedgerNode
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
-_CUT_OFF = "cluster {} is not responding, and the other nodes have lost contact with it"
-
 
 def name_lost_cluster(snapshot: Snapshot, shape: LedgerShape, health: Health) -> Health:
     """Return `health` with a reason that names the missing cluster, if that cluster accounts for every fault."""
@@ -40,7 +38,7 @@ def name_lost_cluster(snapshot: Snapshot, shape: LedgerShape, health: Health) ->
     if cluster not in silent:
         return _name_stopped_cluster(health, cluster, nodes)
     if is_cut_off(shape, health, cluster):
-        return replace(health, reason=_CUT_OFF.format(cluster))
+        return replace(health, reason=_describe_lost_clusters([cluster]))
     return replace(health, reason=f"cluster {cluster}'s API server is not responding, so its nodes cannot be checked")
 
 
@@ -98,13 +96,20 @@ def _has_other_faults(health: Health, cluster: str) -> bool:
 def _name_lost_voters(shape: LedgerShape, health: Health, silent: set[str]) -> Health:
     voters = [state for state in health.nodes if state.node.role in VOTER_ROLES]
     clusters = sorted(silent.intersection(state.cluster for state in voters))
-    reasons = [_CUT_OFF.format(cluster) for cluster in clusters if is_cut_off(shape, health, cluster)]
-    if not reasons:
+    lost = [cluster for cluster in clusters if is_cut_off(shape, health, cluster)]
+    if not lost:
         return health
+    reasons = [_describe_lost_clusters(lost)]
     down = [state for state in voters if state.state == "down"]
     if down:
         reasons.append(describe_failures(down))
     return replace(health, reason="; ".join(reasons))
+
+
+def _describe_lost_clusters(clusters: Sequence[str]) -> str:
+    if len(clusters) == 1:
+        return f"cluster {clusters[0]} is not responding, and the other nodes have lost contact with it"
+    return f"clusters {join_names(clusters)} are not responding, and the other nodes have lost contact with them"
 
 
 def _name_stopped_cluster(health: Health, cluster: str, nodes: Sequence[NodeState]) -> Health:

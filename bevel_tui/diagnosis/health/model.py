@@ -8,7 +8,7 @@ as a consequence.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from operator import itemgetter
 from typing import Literal
@@ -35,6 +35,19 @@ Answer = Literal["yes", "no", "unknown"]
 #: - ``fork``: the node has other blocks than the voters.
 Link = HopKind | Literal[
     "program", "certificate", "requests", "chaincode", "channel", "peers", "blocks", "download", "vote", "ahead", "fork",
+]  # fmt: skip
+#: Why a node is or is not taking part. Most faults can be confirmed ("no") or only suspected ("unknown").
+NodeCode = Literal[
+    # It takes part. With `no-quorum`, it responds but the others have no quorum either.
+    "working", "no-quorum",
+    # It takes part, but its own clients are affected. A validator that is behind does not take part.
+    "unreachable", "requests-fail", "behind", "syncing",
+    # It has no ready pod, a process does not respond, or it only fails its readiness probe.
+    "down", "hung", "unready",
+    # It runs, but does not take part.
+    "cut-off", "missed-turns", "no-vote", "no-channel", "no-chaincode", "certificate", "ahead", "fork", "never-joined",
+    # There is no evidence either way.
+    "not-installed", "unseen", "unasked", "starting", "no-leader",
 ]  # fmt: skip
 #: links that, when broken, keep a running node from counting towards a service's quorum
 DISABLING = frozenset[Link]({"certificate", "chaincode", "channel", "vote", "peers", "ahead", "fork"})
@@ -127,9 +140,29 @@ class Availability:
     failed_nodes: tuple[NodeState, ...] = ()
 
 
+YES = Availability("yes")
+
+
+@dataclass(frozen=True, slots=True)
+class Participation:
+    """Whether a node is taking part in the `channels` and the `contract`, or in all if they are empty.
+
+    `reason` is a clause that names the node. It is empty if nothing is wrong.
+    """
+
+    answer: Answer
+    code: NodeCode
+    reason: str = ""
+    channels: tuple[str, ...] = ()
+    contract: str = ""
+
+
 @dataclass(frozen=True, slots=True)
 class QuorumCount:
-    """The nodes that count towards a service's quorum (`working`) or might (`possible`), and whether the service works."""
+    """Whether a service works, and the nodes that count towards its quorum (`working`) or might (`possible`).
+
+    A consensus service has the voters that the ledger lists. Those outside the preset have no organization.
+    """
 
     service: Service
     answer: Answer
@@ -137,6 +170,34 @@ class QuorumCount:
     possible: frozenset[LedgerNode]
     #: when a consensus service made its latest block, on this machine's clock
     block_time: float | None = None
+    #: a clause that explains any answer but "yes"
+    reason: str = ""
+    #: the nodes that the service is missing, if that is why the answer is "no"
+    failed_nodes: tuple[NodeState, ...] = field(default=(), repr=False)
+    #: the service is down for our clients, but voters that we cannot see could form a quorum
+    may_work_elsewhere: bool = False
+    #: the highest block that any node reports
+    height: int | None = None
+    #: when a consensus service was first seen without a leader or a quorum, unless it has been seen to resume
+    stalled_since: float | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Verdict:
+    """The judge's answers for each node, each quorum, and each organization that has nodes for clients."""
+
+    nodes: Mapping[LedgerNode, tuple[Participation, ...]] = field(default_factory=dict)
+    quorums: tuple[QuorumCount, ...] = ()
+    clients: Mapping[str, Availability] = field(default_factory=dict)
+
+    def find(self, node: LedgerNode, channel: str = "", contract: str | None = None) -> Participation:
+        """Return whether a node takes part in a channel and a contract. By default, the worst of them counts."""
+        return find_participation(self.nodes.get(node, ()), channel, contract)
+
+    def find_consensus(self, channel: str = "") -> QuorumCount | None:
+        """Return the count of a channel's voters. Use "" for a ledger without channels."""
+        counts = (count for count in self.quorums if count.service.kind == "consensus")
+        return next((count for count in counts if count.service.channel == channel), None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -191,7 +252,24 @@ class Health:
     is_changing: bool = False
     #: the chain belongs to partners and no transaction was sent, so the answer is whether our nodes follow it
     is_joined: bool = False
-    quorums: tuple[QuorumCount, ...] = field(default=(), repr=False)
+    verdict: Verdict = field(default_factory=Verdict, repr=False)
+    #: the parts of a client's path that could not be tested, each as a phrase with the reason
+    untested: tuple[str, ...] = ()
+
+    @property
+    def quorums(self) -> tuple[QuorumCount, ...]:
+        """The ledger's quorums. There are none on a partner's chain, whose voters the preset does not list."""
+        return () if self.is_joined else self.verdict.quorums
+
+    @property
+    def is_down(self) -> bool:
+        """Whether a deployed ledger has an outage. A network that is stopped or not installed has none."""
+        return self.answer == "no" and bool(self.verdict.nodes)
+
+    @property
+    def may_work_elsewhere(self) -> bool:
+        """Whether the ledger is only known to be down for our clients, because unseen voters could form a quorum."""
+        return self.answer == "no" and any(count.may_work_elsewhere for count in self.verdict.quorums)
 
     @property
     def sentence(self) -> str:
@@ -204,6 +282,8 @@ class Health:
             return f"accepts transactions, but {self.reason}" if self.reason else "accepts transactions"
         if self.answer == "unknown":
             return f"unknown whether it accepts transactions: {self.reason}"
+        if self.may_work_elsewhere:
+            return f"does not accept transactions from our clients: {self.reason}"
         return f"does not accept transactions: {self.reason}"
 
     @property
@@ -273,9 +353,19 @@ class Health:
         return [one for one in self.broken_links if (one.link, one.step, one.is_unconfirmed, one.is_refusal) == end]
 
 
-def rank_availability(verdict: Availability) -> int:
+def rank_availability(verdict: Availability | Participation) -> int:
     """Return a sort key that orders "no" before "unknown" before "yes"."""
     return ("no", "unknown", "yes").index(verdict.answer)
+
+
+def find_participation(findings: Iterable[Participation], channel: str, contract: str | None) -> Participation:
+    """Return the worst of a node's findings that apply to a channel ("" for any) and a contract (None for any)."""
+    applicable = []
+    for finding in findings:
+        is_in_channel = not channel or not finding.channels or channel in finding.channels
+        if is_in_channel and (contract is None or finding.contract in ("", contract)):
+            applicable.append(finding)
+    return min(applicable, key=rank_availability, default=Participation("unknown", "unseen"))
 
 
 def join_node_names(states: Sequence[NodeState]) -> str:

@@ -123,7 +123,7 @@ class PathEvaluator:
         return state.node.organization in reached and any(figures.peers for figures in state.figures)
 
     def _find_chain_link(self, state: NodeState) -> BrokenLink | None:
-        return find_chain_link(self._snapshot, self._shape, state)
+        return find_chain_link(self._shape, state)
 
     def _find_unlisted_key(self, state: NodeState) -> BrokenLink | None:
         """Detect a validator whose key is not in the validator set, but only if the chain has halted.

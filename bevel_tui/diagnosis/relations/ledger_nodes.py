@@ -13,6 +13,7 @@ from functools import lru_cache
 from typing import Literal
 
 from bevel_tui.diagnosis.object_fields import list_claim_names, workload_of
+from bevel_tui.diagnosis.relations.clocks import correct_block_age
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
@@ -200,12 +201,19 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
         cluster = snapshot.cluster(state.cluster)
         # ignore the stale responses that a watch retains from a cluster or pod that is gone
         if state.state != "down" and (cluster is None or cluster.access.state == "ok"):
-            state = replace(state, figures=tuple(figures.get((node.organization, node.release), ())))
+            readings = figures.get((node.organization, node.release), ())
+            state = replace(state, figures=tuple(_use_ledger_clock(snapshot, one) for one in readings))
             state = replace(state, settled=_find_settled_time(shape, state, cluster, last_job))
         if state.state == "ready":
             state = replace(state, unasked=tuple(_list_unqueried(state, answering_hosts)))
         states.append(state)
     return _count_outside_peers(snapshot, _mark_silent_kubelets(snapshot, shape, states))
+
+
+def _use_ledger_clock(snapshot: Snapshot, figures: LedgerMetrics) -> LedgerMetrics:
+    if figures.block_age is None:
+        return figures
+    return replace(figures, block_age=correct_block_age(snapshot, figures.block_age))
 
 
 def _mark_silent_kubelets(snapshot: Snapshot, shape: LedgerShape, states: list[NodeState]) -> list[NodeState]:

@@ -17,8 +17,8 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.failed_relays import advise_on_relay, list_unexplained_relays
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, join_node_names
 from bevel_tui.diagnosis.health.partitions import describe_split
-from bevel_tui.diagnosis.health.quorum_health import describe_stuck_pools
 from bevel_tui.diagnosis.health.request_errors import CHECK_CHAINCODE
+from bevel_tui.diagnosis.health.stalls import describe_stuck_pools
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_problem_line

@@ -1,0 +1,103 @@
+"""Decide whether an organization's clients can send transactions, by following their path from the ledger outwards."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from bevel_tui.diagnosis.health.judge.endorsement import EndorsementJudge
+from bevel_tui.diagnosis.health.judge.evidence import Evidence
+from bevel_tui.diagnosis.health.judge.members import Members, describe_unqueried
+from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, describe_failures, rank_availability
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+
+#: the request steps that complete the submission of a transaction
+_SUBMISSION_STEPS = frozenset({"ordering", "pool"})
+
+
+def list_entry_nodes(evidence: Evidence) -> dict[str, list[NodeState]]:
+    """Return the nodes that each organization's clients connect to.
+
+    On a chain without endorsers, an organization that has no other nodes uses its voters.
+    """
+    states = {state.node: state for state in evidence.nodes if state.node not in evidence.never_joined}
+    has_endorsers = any(service.kind == "endorsement" for service in evidence.services)
+    entries: dict[str, list[NodeState]] = {}
+    for kind in ("access",) if has_endorsers or evidence.metrics is None else ("access", "consensus"):
+        served = set(entries)
+        for service in (service for service in evidence.services if service.kind == kind):
+            for node in dict.fromkeys(service.quorum.list_nodes()):
+                if node in states and node.organization not in served:
+                    entries.setdefault(node.organization, []).append(states[node])
+    return entries
+
+
+def judge_clients(members: Members, quorums: Sequence[QuorumCount], entries: Sequence[NodeState]) -> Availability:
+    """Return the worst availability on the path through an organization's `entries`.
+
+    In a tie, the link that is closest to the ledger wins.
+    """
+    evidence = members.evidence
+    verdicts: list[Availability] = []
+    for count in quorums:
+        if count.answer != "no":
+            verdicts.append(_judge_access(members, count, entries[0]))
+        verdicts.append(Availability(count.answer, count.reason, count.failed_nodes))
+    verdicts += _list_obstacles(evidence, entries)
+    verdicts += _list_failing_requests(evidence, entries)
+    verdicts.append(_judge_entry_nodes(evidence, entries))
+    return min(*verdicts, YES, key=rank_availability)
+
+
+def _judge_access(members: Members, count: QuorumCount, entry: NodeState) -> Availability:
+    """Judge whether an organization can use a service that works, or might."""
+    service = count.service
+    if service.kind == "endorsement":
+        return EndorsementJudge(members, service).judge_sender(entry.node.organization, entry.cluster)
+    # Clients only reach a channel's voters through their peers, so that is judged with the channel's contracts.
+    if service.channel or not any(entry.cluster in cut for cut in members.evidence.cuts):
+        return YES
+    if service.quorum.is_met(members.list_reachable(members.list_possible(service), entry.cluster)):
+        return YES
+    return Availability("no", members.evidence.describe_cuts(entry.cluster))
+
+
+def _list_obstacles(evidence: Evidence, entries: Sequence[NodeState]) -> Iterator[Availability]:
+    node = entries[0].node
+    channels = {"", *(evidence.metrics.list_channels(node) if evidence.metrics else ())}
+    for obstacle in evidence.obstacles:
+        if obstacle.organization in ("", node.organization) and obstacle.channel in channels:
+            yield Availability("unknown" if obstacle.is_unconfirmed else "no", obstacle.reason)
+
+
+def _list_failing_requests(evidence: Evidence, entries: Sequence[NodeState]) -> Iterator[Availability]:
+    """Yield the failing requests at an organization's nodes.
+
+    Clients do not fail over, so another node only makes up for them if it is submitting transactions.
+    """
+    affected = {link.state.node for link in evidence.links}
+    requests = [counts for state in entries if state.node not in affected for counts in state.requests]
+    if any(counts.is_passing and counts.step in _SUBMISSION_STEPS for counts in requests):
+        return
+    for link in evidence.links:
+        if link.link == "requests" and link.state.node.organization == entries[0].node.organization:
+            yield Availability("unknown" if link.is_unconfirmed else "no", link.reason)
+
+
+def _judge_entry_nodes(evidence: Evidence, entries: Sequence[NodeState]) -> Availability:
+    """Judge whether an organization's clients have a working node that reaches the other organizations."""
+    if all(state.state == "down" for state in entries):
+        return Availability("no", describe_failures(entries))
+    reasons = {state.node: describe_failures([state]) for state in entries if state.state == "down"}
+    reasons |= {link.state.node: link.reason for link in evidence.links if not link.is_unconfirmed}
+    usable = [state for state in entries if state.node not in reasons]
+    if not usable:
+        return Availability("no", reasons[entries[0].node])
+    if not any(state.is_working for state in usable):
+        return Availability("unknown", describe_unqueried(usable))
+    reads = [read for state in usable for read in state.relayed]
+    reached = {read.partner for read in reads if read.state == "answers"}
+    for read in reads:
+        if read.partner not in reached:
+            clause = f"connectivity from {read.organization} to {read.partner} is unconfirmed"
+            return Availability("unknown", f"{clause} ({read.detail})")
+    return YES

@@ -1,0 +1,225 @@
+"""Decide whether the voters order transactions.
+
+Counting can only show that they don't. That they do takes a leader, or a recent block on a chain that makes blocks even
+when it is idle. Ready pods are enough only on the ledgers whose nodes cannot be queried.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from bevel_tui.diagnosis.health.judge.members import Members
+from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, join_node_names
+from bevel_tui.diagnosis.health.peer_counts import count_seen, list_peer_reports, list_reports
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
+from bevel_tui.reachability.channel_health import LATENESS
+from bevel_tui.records.text.enumerations import join_names
+
+#: Seconds within which Raft elects a leader: a follower waits for up to twice 10 ticks of 500 ms before it stands
+#: [hyperledger/fabric: sampleconfig/configtx.yaml; etcd: raft.go].
+ELECTION_SECONDS = 10.0
+
+
+class ConsensusJudge:
+    """Judges one consensus service. `previous` is its count in the previous verdict."""
+
+    def __init__(self, members: Members, service: Service, previous: QuorumCount | None) -> None:
+        self._members = members
+        self._evidence = members.evidence
+        self._service = service
+        self._previous = previous
+        self._voters = members.list_states(service)
+        self._possible = members.list_possible(service)
+        # On a chain with a block period, any node can tell whether it advances. Otherwise, only the voters can.
+        witnesses = self._evidence.nodes if self._evidence.block_period else self._voters
+        self._reports = list_reports(witnesses, service.channel)
+        ages = [report.figures.block_age for report in self._reports if report.figures.block_age is not None]
+        self._block_age = min(ages, default=None)
+        times = [one.asked - one.block_age for _, one in self._reports if one.block_age is not None]
+        self._block_time = max(times, default=None)
+        heights = [report.figures.height or 0 for report in list_reports(self._evidence.nodes, service.channel)]
+        self._height = max(heights, default=None)
+
+    def count_quorum(self) -> QuorumCount:
+        """Return the answer with the nodes behind it. If the clusters are apart, those on the strongest side count."""
+        quorum = self._service.quorum
+        verdict = self._judge()
+        sides = (self._members.list_reachable(self._possible, voter.cluster) for voter in self._voters)
+        possible = max(sides, key=quorum.count_met, default=set())
+        working = self._members.list_working(self._service) & possible
+        if not quorum.is_met(self._possible) and verdict.answer == "yes":
+            possible |= self._list_unready()
+        return QuorumCount(
+            self._service,
+            verdict.answer,
+            frozenset(working),
+            frozenset(possible),
+            self._block_time,
+            reason=verdict.reason,
+            failed_nodes=verdict.failed_nodes,
+            may_work_elsewhere=verdict.answer == "no" and self._may_work_elsewhere(),
+            height=self._height,
+            stalled_since=self._find_stall_start(verdict),
+        )
+
+    def _judge(self) -> Availability:
+        quorum = self._service.quorum
+        if self._evidence.joins_chain:  # our nodes can show that the partners' chain works, but not that it has stopped
+            is_followed = bool(self._height) and self._is_ordering()
+            return YES if is_followed else Availability("unknown", "no node has reported a recent block")
+        if not quorum.is_met(self._possible):
+            # A pod that is not ready may still be voting, so a leader or a recent block outweighs its readiness.
+            if quorum.is_met(self._possible | self._list_unready()) and self._is_ordering():
+                return YES
+            return self._members.report_shortage(self._service, f"{self._service.name} has no quorum")
+        suspected = self._members.list_suspected(self._service)
+        if not quorum.is_met(self._possible - suspected.keys()):
+            return Availability("unknown", next(iter(suspected.values())))
+        if self._evidence.metrics is None:
+            return self._judge_by_pods()
+        if not any(quorum.is_met(self._members.list_reachable(self._possible, one.cluster)) for one in self._voters):
+            return Availability("no", self._evidence.describe_cuts())
+        if self._is_ordering():
+            return self._judge_latest_block() if self._evidence.block_period else YES
+        return self._judge_leaderless() if self._block_age is None else self._judge_overdue_block(self._block_age)
+
+    def _list_unready(self) -> set[LedgerNode]:
+        return {voter.node for voter in self._voters if voter.is_only_unready}
+
+    def _is_ordering(self) -> bool:
+        """Return whether the voters have a leader, or the chain has a recent block."""
+        channel = self._evidence.channels.get(self._service.channel)
+        has_recent_block = self._block_age is not None and not self._evidence.is_overdue(self._block_age)
+        return has_recent_block or (channel is not None and channel.has_leader)
+
+    def _judge_by_pods(self) -> Availability:
+        working = self._members.list_working(self._service)
+        if self._service.quorum.is_met(working):
+            return YES
+        return self._members.report_unknown(self._service, working, self._describe_outsiders())
+
+    def _judge_latest_block(self) -> Availability:
+        """Judge a chain with a recent block. One from before the quorum was lost does not show that it has resumed."""
+        previous = self._previous
+        if previous and previous.stalled_since is not None and previous.height and previous.height == self._height:
+            return Availability("unknown", "it has no new block since the outage")
+        block_time = self._block_time
+        if block_time is None or self._evidence.now - block_time <= self._evidence.block_period + LATENESS:
+            return YES
+        restarted = [voter for voter in self._voters if voter.ready_since > block_time]
+        if self._service.quorum.is_met(self._possible - {voter.node for voter in restarted}):
+            return YES
+        return Availability("unknown", f"there has been no block since {join_node_names(restarted)} started")
+
+    def _judge_overdue_block(self, block_age: float) -> Availability:
+        """Judge a chain that has missed its blocks. Only a node that has had time to find its peers confirms that."""
+        settled = [report for report in self._reports if report.is_settled]
+        # The genesis block's timestamp is arbitrary, so a node without blocks only counts if no node is starting.
+        if len(settled) < len(self._reports) and not any(report.figures.height for report in settled):
+            return self._report_unknown()
+        symptom = f"the latest block is {_format_age(block_age)} old"
+        return Availability("no", _join_clauses(symptom, self._describe_outsiders() or self._explain_halt()))
+
+    def _judge_leaderless(self) -> Availability:
+        """Judge a channel in which no responding voter has a leader."""
+        name = self._service.name
+        leaderless = {report.source.node for report in self._reports if report.is_settled}
+        if not leaderless:
+            return self._report_unknown()
+        if not self._service.quorum.is_met(self._possible - leaderless):
+            return Availability("no", _join_clauses(f"{name} has no leader", self._describe_outsiders()))
+        # The voters that are starting, or that we cannot see, could have a leader among themselves.
+        if len(leaderless) < len(self._reports) or any(report.figures.has_leader for report in self._reports):
+            return self._report_unknown()
+        if self._are_peers_receiving_blocks():
+            return YES
+        if not self._has_outlasted_election():
+            return Availability("unknown", f"{name} has no leader, and may be electing one")
+        return Availability("no", f"{name} has no leader, and {self._describe_responding_voters()}")
+
+    def _are_peers_receiving_blocks(self) -> bool:
+        """Return whether the peers get blocks from voters that we cannot see."""
+        peers = list_peer_reports(self._evidence.nodes, self._service.channel)
+        commits = (counts for peer in peers for counts in peer.source.requests if counts.step == "commit")
+        if len(self._evidence.channels) == 1 and any(counts.is_passing for counts in commits):
+            return True
+        previous = self._previous
+        if previous is None or previous.stalled_since is None or previous.height is None:
+            return False
+        return (self._height or 0) > previous.height
+
+    def _has_outlasted_election(self) -> bool:
+        """Return whether the voters have been without a leader for longer than an election takes.
+
+        Without an earlier verdict, the peers show this: they take longer than an election to miss another peer.
+        """
+        stalled_since = self._previous.stalled_since if self._previous else None
+        if stalled_since is not None and self._find_reading_time() - stalled_since >= ELECTION_SECONDS:
+            return True
+        if any(report.figures.since >= ELECTION_SECONDS for report in self._reports):
+            return True
+        return any(source == report.source.cluster for source, _ in self._evidence.cuts for report in self._reports)
+
+    def _find_reading_time(self) -> float:
+        return max((report.figures.asked for report in self._reports), default=self._evidence.now)
+
+    def _find_stall_start(self, verdict: Availability) -> float | None:
+        """Return since when the service has been seen without a leader or a quorum. Only a "yes" ends that."""
+        if verdict.answer == "yes" and (self._is_ordering() or not self._reports):
+            return None
+        if self._previous and self._previous.stalled_since is not None:
+            return self._previous.stalled_since
+        is_leaderless = bool(self._reports) and not self._evidence.block_period and not self._is_ordering()
+        return self._find_reading_time() if verdict.answer == "no" or is_leaderless else None
+
+    def _may_work_elsewhere(self) -> bool:
+        """Return whether the voters that we cannot see are enough for a quorum of their own."""
+        unseen = {voter.node for voter in self._voters if voter.state == "unseen" and not voter.figures}
+        return self._service.quorum.is_met(unseen & self._possible)
+
+    def _report_unknown(self) -> Availability:
+        responding = {report.source.node for report in self._reports}
+        return self._members.report_unknown(self._service, responding, "the nodes have only just started")
+
+    def _describe_responding_voters(self) -> str:
+        count = len(self._reports)
+        quorum = self._service.quorum
+        verb = "responds" if count == 1 else "respond"
+        return f"only {count} of {len(quorum.parts)} orderers {verb}, while {quorum.needed} are needed"
+
+    def _describe_outsiders(self) -> str:
+        outsiders = list_needed_outsiders(self._service, self._possible)
+        if not outsiders:
+            return ""
+        is_certain = not self._service.quorum.is_met({node for node in self._possible if node.organization})
+        verb = "needs" if is_certain else "may need"
+        return f"the quorum {verb} voters that are not in the preset ({join_names(outsiders, most=3)})"
+
+    def _explain_halt(self) -> str:
+        new_nodes = [report.source for report in self._reports if not report.is_settled]
+        if new_nodes:
+            return f"{join_node_names(new_nodes)} started less than a minute ago"
+        counted = [report for report in self._reports if report.figures.peers is not None]
+        is_apart = 0 < count_seen(counted) < self._service.quorum.needed
+        return "the validators are not connected to each other" if is_apart else ""
+
+
+def list_needed_outsiders(service: Service, possible: Iterable[LedgerNode]) -> tuple[str, ...]:
+    """Return the names of the voters outside the preset, unless the preset's `possible` voters have one to spare.
+
+    A block lists the voters as they were before the vote that it contains. The next block may therefore need one more
+    voter than the list suggests, which is why a spare voter is required.
+    """
+    if service.quorum.count_met({node for node in possible if node.organization}) > service.quorum.needed:
+        return ()
+    return tuple(node.release for node in service.quorum.list_nodes() if not node.organization)
+
+
+def _join_clauses(symptom: str, explanation: str) -> str:
+    return f"{symptom}, and {explanation}" if explanation else symptom
+
+
+def _format_age(seconds: float) -> str:
+    if seconds < 120:
+        return f"{seconds:.0f} s"
+    return f"{seconds / 60:.0f} minutes" if seconds < 7200 else f"{seconds / 3600:.0f} hours"

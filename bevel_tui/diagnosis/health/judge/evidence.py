@@ -1,0 +1,102 @@
+"""The input of the judge. Only the services and the nodes are required, and missing evidence never causes a "no"."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Participation, Partners
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.platforms.common.node_metrics import NodeMetrics
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
+from bevel_tui.reachability.channel_health import LATENESS, ChannelHealth, evaluate_channels
+from bevel_tui.records.snapshot import ListedVoters
+
+
+@dataclass(frozen=True, slots=True)
+class EndorsementPlan:
+    """The ledger's response to the question of who would endorse a transaction from `organization`.
+
+    Each layout lists organizations whose endorsements are enough together. An empty `contract` stands for the channel's
+    default policy.
+    """
+
+    organization: str
+    channel: str
+    contract: str
+    layouts: tuple[tuple[str, ...], ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Obstacle:
+    """Something other than a missing node that stops transactions, such as a refused request or a channel's setting.
+
+    `reason` is a clause without a raw error. An empty `organization`, `channel` or `contract` means all of them.
+    """
+
+    reason: str
+    organization: str = ""
+    channel: str = ""
+    contract: str = ""
+    is_unconfirmed: bool = False
+
+
+@dataclass(frozen=True)
+class Evidence:
+    """What is known about a ledger at the time `now`.
+
+    - `services`: the services according to the preset. A node of theirs that is missing from `nodes` counts as unseen.
+    - `metrics`: None if the nodes cannot be queried, so that ready pods are all there is to go by.
+    - `voters`: the ledger's own lists, which replace the voters in `services`.
+    - `testimony`: what the ledger shows about single nodes, for example that a validator misses its turns.
+    - `never_joined`: the nodes of an addition that has not finished.
+    - `links`: the broken links on the paths to the nodes.
+    - `cuts`: the directions in which the nodes of one cluster have no connection to those of another, and
+      `cut_reasons` describes them for each cluster, and under "" for all.
+    - `unreached`: the organizations that got no response from a partner, and `unreached_reasons` says why, by sender.
+    - `probes`: whether a pod in one cluster could connect to another cluster.
+    - `joins_chain`: the voters belong to partners, and our nodes only follow them.
+    """
+
+    services: Sequence[Service]
+    nodes: Sequence[NodeState]
+    metrics: NodeMetrics | None = None
+    now: float = 0.0
+    voters: Sequence[ListedVoters] = ()
+    testimony: Mapping[LedgerNode, Participation] = field(default_factory=dict)
+    never_joined: frozenset[LedgerNode] = frozenset()
+    plans: Sequence[EndorsementPlan] = ()
+    obstacles: Sequence[Obstacle] = ()
+    links: Sequence[BrokenLink] = ()
+    cuts: frozenset[Direction] = frozenset()
+    cut_reasons: Mapping[str, str] = field(default_factory=dict)
+    unreached: frozenset[Partners] = frozenset()
+    unreached_reasons: Mapping[str, str] = field(default_factory=dict)
+    probes: Mapping[Direction, bool] = field(default_factory=dict)
+    joins_chain: bool = False
+
+    @cached_property
+    def channels(self) -> dict[str, ChannelHealth]:
+        """The nodes' metrics for each channel. A ledger without channels has one, whose name is empty."""
+        readings = (figures for state in self.nodes for figures in state.figures)
+        return evaluate_channels(readings, self.metrics.longest_pause if self.metrics else 0.0)
+
+    @property
+    def block_period(self) -> float:
+        """The seconds between the blocks of an idle chain, or 0 if it only makes blocks for transactions."""
+        return self.metrics.block_period if self.metrics else 0.0
+
+    def is_overdue(self, block_age: float) -> bool:
+        """Return whether the chain has missed its empty-block period plus its round timeouts."""
+        return self.metrics is not None and block_age > self.metrics.longest_pause + LATENESS
+
+    def describe_cuts(self, cluster: str = "") -> str:
+        """Return a clause about the `cuts` of one cluster, or about all of them."""
+        return self.cut_reasons.get(cluster, "the nodes in different clusters are not connected to each other")
+
+
+def make_outsider(name: str, channel: str = "", role: str = "validator") -> LedgerNode:
+    """Return the node for a voter that the ledger lists under `name`, but that is not in the preset."""
+    # The channel takes the place of the namespace, because a voter can be active on only some of its channels.
+    return LedgerNode("", "", channel, name, role, managed=False)

@@ -1,0 +1,129 @@
+"""Sum up the judge's verdict as one answer for the whole ledger, with the clause that explains it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from bevel_tui.diagnosis.health.judge.consensus import list_needed_outsiders
+from bevel_tui.diagnosis.health.judge.evidence import Evidence
+from bevel_tui.diagnosis.health.model import DISABLING, VOTER_ROLES, Health, QuorumCount, describe_failures
+from bevel_tui.diagnosis.health.partitions import describe_split
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.records.text.enumerations import join_names
+
+#: the roles of nodes that exist to serve clients
+_CLIENT_ROLES = frozenset({"peer", "member"})
+#: the links that keep a node from serving any client
+_UNUSABLE = frozenset({"pod", "program", "download"})
+#: the links of a failed node that the ledger can do without. A fork is never harmless.
+_TOLERABLE = frozenset({"pod", "program", *DISABLING} - {"ahead", "fork"})
+
+
+def summarize_verdict(health: Health, evidence: Evidence) -> Health:
+    """Return `health` with the answer that follows from its verdict.
+
+    The ledger is down if a service is, or if no organization can use it.
+    """
+    health = replace(health, organizations=dict(health.verdict.clients))
+    stopped = [count for count in health.verdict.quorums if count.answer == "no"]
+    if stopped:
+        return _report_stopped_services(health, stopped)
+    if health.organizations and len(health.blocked) == len(health.organizations):
+        return _report_all_blocked(replace(health, stuck_pools=()), has_failed_relay=bool(evidence.unreached))
+    doubts = [count.reason for count in health.verdict.quorums if count.answer == "unknown"]
+    clients = health.organizations.values()
+    has_suspicion = health.blocked or evidence.obstacles or any(link.is_unconfirmed for link in health.broken_links)
+    if has_suspicion and all(client.answer != "yes" for client in clients):
+        doubts += (client.reason for client in clients if client.answer == "unknown")
+    if not doubts:
+        return replace(health, reason=describe_restriction(health))
+    return replace(health, answer="unknown", reason="; ".join(filter(None, (doubts[0], _describe_fault(health)))))
+
+
+def _report_stopped_services(health: Health, stopped: Sequence[QuorumCount]) -> Health:
+    first = stopped[0]
+    failed_nodes = {state.node: state for count in stopped for state in count.failed_nodes}
+    running = [state.node for state in health.nodes if state.state != "down"]
+    return replace(
+        health,
+        answer="no",
+        reason=describe_split(health) if health.cuts else first.reason,
+        stopped=tuple(count.service.name for count in stopped),
+        failed_nodes=tuple(failed_nodes.values()),
+        is_consensus_down=any(count.service.kind == "consensus" for count in stopped),
+        unknown_voters=list_needed_outsiders(first.service, running),
+        stuck_pools=(),
+    )
+
+
+def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
+    """Return the health of a network whose services work but cannot be used by any organization.
+
+    `has_failed_relay` means that requests that a node forwarded to another organization got no response. This shows
+    that the broken links also affect the nodes, not just this machine.
+    """
+    links = [broken for broken in health.broken_links if not broken.is_unconfirmed]
+    if any(broken.link != "requests" for broken in links) and has_failed_relay:
+        obstacle = next((broken.reason for broken in links if broken.host and not health.is_split), "")
+        return replace(health, answer="no", reason=obstacle or _describe_fault(health))
+    reason = health.organizations[health.blocked[0]].reason
+    probes = [one.failure for one in health.faults if one.failure.source == "probe" and "address" in one.suspects]
+    closed_clusters = {one.cluster for one in probes if one.origin != one.cluster}
+    is_seen_by_pods = all(broken.state.cluster in closed_clusters for broken in links)
+    if links and all(broken.may_be_local for broken in links) and not is_seen_by_pods:
+        return replace(health, answer="unknown", reason=f"no node is reachable from this machine: {reason}")
+    return replace(health, answer="no", reason=reason)
+
+
+def describe_restriction(health: Health) -> str:
+    """Return the clause that follows "accepts transactions, but", or an empty string if nothing is wrong."""
+    if health.blocked:
+        return f"not from {join_names(health.blocked, most=3)}: {health.organizations[health.blocked[0]].reason}"
+    fault = _describe_fault(health)
+    unusable_roles = {broken.state.node.role for broken in health.broken_links if broken.link in _UNUSABLE}
+    if fault and unusable_roles and unusable_roles <= _CLIENT_ROLES and not (health.is_split or health.packet_losses):
+        return f"{fault}, so clients must use another node"
+    if fault:
+        return fault
+    for name, verdict in health.organizations.items():
+        is_ours = any(s.node.organization == name and s.node.managed and s.state != "absent" for s in health.nodes)
+        if verdict.answer == "unknown" and is_ours:
+            return f"possibly not from {name}: {verdict.reason}"
+    if health.shut_out_from:
+        return f"this machine cannot reach {join_names(health.shut_out_from, most=3)}"
+    return next((broken.reason for broken in health.broken_links), "")
+
+
+def _describe_fault(health: Health) -> str:
+    """Describe the partition, or else the broken links closest to the ledger. Return "" if no fault is confirmed."""
+    if health.is_split:
+        return describe_split(health)
+    down = [state for state in health.nodes if state.state == "down"]
+    if down:
+        return describe_failures(down)
+    if health.packet_losses:
+        return str(health.packet_losses[0])
+    return next((broken.reason for broken in health.broken_links if not broken.is_unconfirmed), "")
+
+
+def list_tolerated_nodes(health: Health, evidence: Evidence) -> Iterator[NodeState]:
+    """Yield the failed nodes whose services all have a quorum without any of the failed nodes."""
+    failed = [link.state for link in health.broken_links if link.link in _TOLERABLE]
+    remaining = health.verdict.nodes.keys() - {state.node for state in failed}
+    access = [service for service in evidence.services if service.kind == "access"]
+    services = [*(count.service for count in health.verdict.quorums), *access]
+    # An organization whose nodes for clients are down is blocked whatever its validators do.
+    unexplained = set(health.blocked)
+    running = {state.node for state in health.nodes if state.state != "down"}
+    for service in access:
+        if not service.quorum.is_met(running):
+            unexplained -= {node.organization for node in service.quorum.list_nodes()}
+    for state in failed:
+        node = state.node
+        may_stop_voting = node.role in VOTER_ROLES and health.is_consensus_down
+        may_block_clients = node.role == "validator" and node.organization in unexplained
+        is_needed = state in health.failed_nodes or ((may_stop_voting or may_block_clients) and not health.cuts)
+        quorums = [service.quorum for service in services if node in service.quorum.list_nodes()]
+        if not is_needed and all(quorum.is_met(remaining) for quorum in quorums):
+            yield state
