@@ -40,6 +40,7 @@ CodeRole = Literal[
     "unfinished",  # only shows that a pod never became ready or never finished
     "any-template",  # a newer pod template is no reason to replace the pod
     "sign-of-overload",  # how an overloaded node shows up in its metrics
+    "sign-of-setting",  # what a running node logs if the ledger's configuration is wrong
     "breaks-no-link",  # does not by itself show that an object on a path is broken
     "between-nodes",  # measured across nodes, so one pod's log adds nothing
     "without-reason",  # shows what was changed or what fails together, but not why

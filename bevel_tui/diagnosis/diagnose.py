@@ -6,15 +6,18 @@ whose remedy is only a candidate until `finish_finding` chooses.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import replace
 
 from bevel_tui.diagnosis.causes.circumstances import list_circumstance_finders
+from bevel_tui.diagnosis.causes.identical_changes import merge_identical_changes
 from bevel_tui.diagnosis.causes.more_evidence import add_evidence
 from bevel_tui.diagnosis.causes.outdated_log_lines import find_outdated_lines
 from bevel_tui.diagnosis.causes.path_explanations import explain_paths
 from bevel_tui.diagnosis.causes.root_causes import link_causes, order_findings
 from bevel_tui.diagnosis.causes.server_errors import find_server_error
 from bevel_tui.diagnosis.causes.shared_causes import find_shared_causes
+from bevel_tui.diagnosis.causes.unexplained_faults import report_unexplained_faults
 from bevel_tui.diagnosis.finding import Pending, find_access
 from bevel_tui.diagnosis.finish import finish_finding
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
@@ -55,7 +58,13 @@ def find_problems(snapshot: Snapshot) -> list[FindingDraft]:
     findings += (finding for rule in MULTI_CLUSTER_RULES for finding in rule(snapshot))
     findings = [replace(f, severity="info") if is_transient(snapshot, f) else f for f in findings]
     findings = [one.add(explain_lost_cluster(snapshot, one)) for one in downgrade_rollout_crashes(findings)]
-    return explain_paths(snapshot, _add_shared_causes(snapshot, link_causes(snapshot, findings)), findings)
+    linked = link_causes(snapshot, findings)
+    merged = merge_identical_changes(snapshot, linked)
+    if len(merged) < len(linked):
+        merged = _order(snapshot, merged)
+    explained = explain_paths(snapshot, _add_shared_causes(snapshot, tuple(merged)), findings)
+    others = list(report_unexplained_faults(snapshot, explained))
+    return _order(snapshot, [*explained, *others]) if others else explained
 
 
 @cache_in_snapshot
@@ -102,4 +111,8 @@ def _add_shared_causes(snapshot: Snapshot, findings: tuple[FindingDraft, ...]) -
             findings_by_id[member.id] = replace(findings_by_id[member.id], caused_by=finding.id)
     if len(findings_by_id) == len(findings):
         return findings
-    return tuple(order_findings(DependencyGraph(snapshot), findings_by_id))
+    return tuple(_order(snapshot, findings_by_id.values()))
+
+
+def _order(snapshot: Snapshot, findings: Iterable[FindingDraft]) -> list[FindingDraft]:
+    return list(order_findings(DependencyGraph(snapshot), {finding.id: finding for finding in findings}))

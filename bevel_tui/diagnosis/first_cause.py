@@ -12,6 +12,7 @@ from bevel_tui.diagnosis.health.broken_path import list_path_nodes
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
+from bevel_tui.diagnosis.rules.cluster_resolvers import RESOLVER
 from bevel_tui.diagnosis.rules.outages import PARTITION
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -137,7 +138,7 @@ def _list_own_nodes(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, ro
     """
     if root.code in list_codes("network-wide"):
         return list(health.failed_nodes) or list_path_nodes(health)
-    if root.kind == "Cluster":
+    if root.kind in {"Cluster", RESOLVER}:
         return []
     findings = [root]
     while findings:

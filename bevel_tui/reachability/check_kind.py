@@ -58,6 +58,8 @@ class CheckOutcome:
     phases: dict[str, float] = field(default_factory=dict)
     duration: float = 0.0
     addresses: tuple[str, ...] = ()
+    #: the one address that a handshake or request used
+    dialled: str = ""
     code: str | None = None
     facts: dict[str, str] = field(default_factory=dict)
     command: ShellCommand | None = None

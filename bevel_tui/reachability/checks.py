@@ -282,7 +282,8 @@ class _ClusterChecks:
 
     async def _check_protocol(self, endpoint: Endpoint, target: Target) -> CheckOutcome:
         ask = self.probes[endpoint.probe].ask
-        return await self._run_probe("protocol", endpoint, ask(endpoint, target, self._trust(endpoint)))
+        verdict = await self._run_probe("protocol", endpoint, ask(endpoint, target, self._trust(endpoint)))
+        return _record_address(verdict, target)
 
     async def _check_connection(self, endpoint: Endpoint, target: Target, has_fallback: bool) -> CheckOutcome:
         attempt = partial(self._connect, endpoint, target, has_fallback=has_fallback)
@@ -426,6 +427,7 @@ class _ClusterChecks:
             duration=round(verdict.duration, 6),
             phases={name: round(seconds, 6) for name, seconds in verdict.phases.items()},
             checked_at=time.time(),
+            address=verdict.dialled,
         ).with_advice(verdict.bind_advice(self.remedies.context))
 
     # ------------------------------------------------------------ single attempts
@@ -469,7 +471,8 @@ class _ClusterChecks:
             remedy = self.remedies.probe("trust", endpoint)
             return CheckOutcome("skipped", summary, (), remedy, code="tls-trust")
         alpn = self.probes[endpoint.probe].alpn
-        return await self._run_probe("tls-handshake", endpoint, tls.tls(target, self._trust(endpoint), alpn=alpn))
+        verdict = await self._run_probe("tls-handshake", endpoint, tls.tls(target, self._trust(endpoint), alpn=alpn))
+        return _record_address(verdict, target)
 
     def _trust(self, endpoint: Endpoint) -> Trust | None:
         pem = self.trust.get(endpoint.id)
@@ -503,6 +506,10 @@ def _is_settled(check: str, verdict: CheckOutcome, unchanged_seconds: float) -> 
     if verdict.passed and verdict.code != "ledger-few-peers":
         return True
     return (verdict.code or "").endswith(_REPORTED_BY_COMPONENT) and unchanged_seconds >= _STABLE_FAILURE_SECONDS
+
+
+def _record_address(verdict: CheckOutcome, target: Target) -> CheckOutcome:
+    return replace(verdict, dialled=target.via) if is_ip(target.via) else verdict
 
 
 def _collect_facts(verdict: CheckOutcome) -> dict[str, str]:

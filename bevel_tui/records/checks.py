@@ -31,6 +31,7 @@ class CheckResult(AdvisedRecord, BaseModel):
       gateway were checked.
     - `trace`: for a failed request, the result of repeating it at each hop (docs/reference/reachability.md).
     - `checked_at`: when the check finished, in seconds since the epoch, or null if that was not recorded.
+    - `address`: the address of the target's host that a handshake or request used. Empty for other checks.
     """
 
     id: str
@@ -49,6 +50,7 @@ class CheckResult(AdvisedRecord, BaseModel):
     vantage: str = "here"
     trace: PathTrace | None = None
     checked_at: float | None = None
+    address: str = ""
 
 
 #: Prefix of the per-host keys in the `facts` of a ``cluster-path`` result. The value consists of three words: the pod's

@@ -42,6 +42,10 @@ class Facts:
     is_image_changed: bool = False
     #: the manual change that the finding is about, as a clause with the values, the author and the time
     change: str = ""
+    #: when that change was made, in seconds since the epoch
+    changed_at: float | None = None
+    #: the other objects with the same change, each as cluster, kind, namespace and name
+    also_changed: tuple[tuple[str, str, str | None, str], ...] = ()
     #: a fix that changes objects outside the network. Scripts run `Finding.command`, so this is only offered for copying.
     owner_command: ShellCommand | None = None
     #: the Ingress class, if the problem affects all Ingresses of that class

@@ -9,18 +9,24 @@ as consequences ("secondary errors"), and anything outside the path comes last.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from itertools import chain
 
 from bevel_tui.diagnosis.catalogue import list_codes
+from bevel_tui.diagnosis.causes.affected_stages import list_link_stages, list_outage_stages
 from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_path_pods, sort_links
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import BrokenLink
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure
+from bevel_tui.diagnosis.relations.clocks import measure_clock_error
 from bevel_tui.diagnosis.relations.failed_checks import is_timed_out
-from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
+from bevel_tui.diagnosis.rules.clock_skew import SKEW
+from bevel_tui.diagnosis.rules.cluster_resolvers import UPSTREAM
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, list_blamed_nodes, locate_finding, parse_key
+from bevel_tui.diagnosis.rules.ledger_settings import LEDGER_SETTING, list_configuration_suspects
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
 from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
@@ -30,6 +36,8 @@ from bevel_tui.records.snapshot import NetworkFacts
 
 #: maximum number of dependency hops from a workload to its problem: ReplicaSet, pod, Kubernetes node
 _MAX_HOPS = 3
+#: Fabric accepts signed requests whose time is off by this much [fabric: sampleconfig/core.yaml, authentication.timewindow]
+_REQUEST_WINDOW_SECONDS = 900.0
 
 
 def belongs_to(network: NetworkFacts, finding: AnyFinding) -> bool:
@@ -116,7 +124,7 @@ class LedgerCauses:
             return [one for one in self.pods if one.item == locate_finding(symptom)]
         if symptom.code in list_codes("network-wide"):
             return self.pods if symptom.name == self.network.name else []
-        ends = [end for broken in self._list_described_links(symptom) for end in (broken.state, *broken.far_ends)]
+        ends = [end for broken in self.list_described_links(symptom) for end in (broken.state, *broken.far_ends)]
         gateways = [one for one in self.pods if one.state is None and one.cluster.cluster == symptom.cluster]
         return [one for one in self.pods if one.state in ends] + (gateways if symptom.kind == "Host" else [])
 
@@ -155,6 +163,54 @@ class LedgerCauses:
         return next((f for f in self._findings.values() if f.code in codes and f.name == self.network.name), None)
 
     def list_changes(self, finding: FindingDraft) -> Iterator[FindingDraft]:
+        """Yield the changes to objects and to the ledger's settings that may explain a finding, most likely first.
+
+        A setting comes first if it stops transactions by itself, or was changed after the most likely object.
+        """
+        objects = list(self._list_changed_objects(finding))
+        latest = (objects[0].facts.changed_at or 0.0) if objects else 0.0
+        settings = self.list_settings(finding)
+        first = [one for one in settings if one.code == LEDGER_SETTING or (one.facts.changed_at or 0.0) >= latest]
+        yield from first
+        yield from objects
+        yield from (one for one in settings if one not in first)
+
+    def list_settings(self, symptom: FindingDraft) -> list[FindingDraft]:
+        """Return the findings about the ledger's configuration that can explain a symptom, most likely first."""
+        if all(finding.kind != "Setting" for finding in self._findings.values()):
+            return []
+        find = partial(list_configuration_suspects, self._graph.snapshot, self.network)
+        ids = []
+        if symptom.code in {OUTAGE, PARTITION} and symptom.name == self.network.name:
+            ids += find(list_outage_stages(self.health))
+        for broken in self.list_described_links(symptom):
+            # a change to one organization's settings does not explain why only another one is blocked
+            organization = self.health.blocked[0] if len(self.health.blocked) == 1 and not broken.far_ends else ""
+            for channel in broken.channels or ("",):
+                ids += find(
+                    list_link_stages(broken), channel=channel, contract=broken.contract, organization=organization
+                )
+        return [self._findings[key] for key in dict.fromkeys(ids) if key in self._findings]
+
+    def list_wrong_clocks(self, symptom: FindingDraft) -> Iterator[FindingDraft]:
+        """Yield the clusters whose clocks are far enough off to explain why their running nodes are rejected."""
+        links = [one for one in self.list_described_links(symptom) if list_link_stages(one)]
+        clusters = {state.cluster for broken in links for state in (broken.state, *broken.far_ends)}
+        if (
+            symptom.code in {OUTAGE, PARTITION}
+            and symptom.name == self.network.name
+            and list_outage_stages(self.health)
+        ):
+            clusters.update(self.network.clusters)
+        shape = read_shape(self.network.document)
+        has_timed_blocks = bool(shape and shape.metrics and shape.metrics.block_period)
+        for finding in self._findings.values():
+            if (finding.code, finding.kind) == (SKEW, "Cluster") and finding.cluster in clusters:
+                error = measure_clock_error(self._graph.snapshot, finding.cluster)
+                if not finding.facts.is_guess and (has_timed_blocks or error > _REQUEST_WINDOW_SECONDS):
+                    yield finding
+
+    def _list_changed_objects(self, finding: FindingDraft) -> Iterator[FindingDraft]:
         """Yield the manual changes that may have broken the link that a finding describes.
 
         Nothing is yielded if another link, closer to the ledger, is broken too.
@@ -164,7 +220,7 @@ class LedgerCauses:
         elif finding.code == OUTAGE and self.health.stopped and not self.health.failed_nodes:
             far_ends = [state for broken in self.health.broken_links for state in broken.far_ends]
             yield from self._list_suspects(self._needed_nodes, far_ends)
-        for broken in self._list_described_links(finding):
+        for broken in self.list_described_links(finding):
             if broken.link == "dns":
                 continue
             if broken.check is not None:
@@ -172,7 +228,8 @@ class LedgerCauses:
             elif broken.link != "blocks" or not self.is_interrupted:
                 yield from self._list_suspects([broken.state, *broken.far_ends], broken.far_ends)
 
-    def _list_described_links(self, finding: FindingDraft) -> list[BrokenLink]:
+    def list_described_links(self, finding: FindingDraft) -> list[BrokenLink]:
+        """Return the broken links that a finding is about."""
         described = (broken for broken in self.health.broken_links if _describes(finding, broken))
         return [alike for broken in described for alike in self.health.list_similar_links(broken)]
 
@@ -187,7 +244,7 @@ class LedgerCauses:
     def list_link_problems(self, finding: FindingDraft) -> Iterator[FindingDraft]:
         """Yield the errors of objects that lie between the two ends of the link that a finding describes."""
         errors = self.list_errors(self._findings.values())
-        for broken in self._list_described_links(finding):
+        for broken in self.list_described_links(finding):
             if broken.far_ends:
                 objects = self._list_long_lived_objects((broken.state, *broken.far_ends))
                 yield from (error for error in self._list_blamed(errors, objects) if not is_lost_contact(error))
@@ -227,6 +284,7 @@ class LedgerCauses:
         if outage.code == PARTITION:
             yield from (root for root in obstacles if not is_lost_contact(root))
             yield from self.list_changes(outage)
+            yield from self.list_wrong_clocks(outage)
             return
         yield from map(self._find_root, self._list_blamed(reported, [parse_key("", key) for key in outage.blames]))
         for broken in self.health.broken_links:
@@ -236,12 +294,14 @@ class LedgerCauses:
                 cause = self.find_link_cause(broken, reported)
                 if cause:
                     yield cause
+        if self.list_settings(outage):
+            yield from self.list_changes(outage)
         roots = [self._find_root(finding) for finding in own if is_lost_contact(finding)]
         yield from filter(self.explains_halt, roots)
         rounds = self.find_outage(ROUNDS)
         if rounds:
             yield rounds
-        yield from (*obstacles, *self.list_changes(outage))
+        yield from (*obstacles, *self.list_changes(outage), *self.list_wrong_clocks(outage))
 
     def explains_halt(self, root: FindingDraft) -> bool:
         """Return whether a finding gives a real reason why block production stopped, such as a rejected block.
@@ -280,7 +340,10 @@ class LedgerCauses:
         These can keep the node from starting, because it looks up its peers at startup.
         """
         for finding in self._findings.values() if state.state == "down" else ():
-            if (finding.code, finding.cluster, finding.severity) == ("CLUSTER-DNS", state.cluster, "error"):
+            if finding.code in {"CLUSTER-DNS", UPSTREAM} and (finding.cluster, finding.severity) == (
+                state.cluster,
+                "error",
+            ):
                 yield finding
 
     def find_link_symptom(self, reported: Sequence[FindingDraft]) -> FindingDraft | None:

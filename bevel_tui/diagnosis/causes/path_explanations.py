@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, is_symptom, list_ledger_causes
 from bevel_tui.diagnosis.causes.machine_links import explain_hairpin, name_machines
+from bevel_tui.diagnosis.causes.node_errors import explain_lost_channel
 from bevel_tui.diagnosis.causes.root_causes import order_findings
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.knowledge.advice import load_advice
@@ -44,6 +45,7 @@ def explain_paths(
         for root in roots:
             located = _locate_lost_connection(ledger, root)
             explained = root.add(located) if located else _add_node_facts(ledger, root)
+            explained = explained.add(_explain_lost_channel(ledger, root))
             if root.code == OUTAGE:
                 explained = explained.add(explain_hairpin(explained, ledger.health.faults))
             if is_symptom(root) and not located and not (root.trace and root.trace.cause):
@@ -75,6 +77,14 @@ def _locate_lost_connection(ledger: LedgerCauses, root: FindingDraft) -> Clue | 
         name = client.state.node.release if client.state and root.kind == "Ledger" else client.pod.name
         if (root.cluster, root.namespace, root.name) == (client.cluster.cluster, client.pod.namespace, name):
             return name_machines(root, client, ledger.health.nodes)
+    return None
+
+
+def _explain_lost_channel(ledger: LedgerCauses, root: FindingDraft) -> Clue | None:
+    for broken in ledger.list_described_links(root):
+        path_pod = next((one for one in ledger.pods if one.state == broken.state), None)
+        if broken.link == "channel" and path_pod is not None:
+            return explain_lost_channel(path_pod, broken.channels)
     return None
 
 

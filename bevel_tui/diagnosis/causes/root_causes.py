@@ -26,6 +26,7 @@ from bevel_tui.diagnosis.refused_deployments import BLOCKED, LOST_KEY, is_cause_
 from bevel_tui.diagnosis.relations.failed_checks import is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
+from bevel_tui.diagnosis.rules.cluster_resolvers import RESOLVER, is_explained_by_resolver
 from bevel_tui.diagnosis.rules.dependencies import (
     DependencyGraph,
     list_blamed_nodes,
@@ -99,6 +100,7 @@ class _CauseSearch:
             findings.values(), key=lambda f: (rank_as_cause(f.code), SEVERITY_ORDER[f.severity], f.id)
         )
         self._has_last_resort = any(finding.code in list_codes("last-resort") for finding in self._ranked)
+        self._resolvers = [finding for finding in self._ranked if finding.kind == RESOLVER]
         self._ledgers = [LedgerCauses(graph, network, findings, self._find_root) for network in graph.snapshot.networks]
         self._by_subject: dict[ClusterItem, list[FindingDraft]] = {}
         for finding in self._ranked:
@@ -119,6 +121,8 @@ class _CauseSearch:
         for finding in self._ranked:
             self._choose(finding, self._list_candidate_causes(finding))
         self._merge_traced_failures()
+        for ledger in self._ledgers:
+            self._explain_logged_rejections(ledger)
         self._redundant = {
             f.id for f in self._ranked if f.code in list_codes("generic") and self._repeats_other_finding(f)
         }
@@ -134,6 +138,17 @@ class _CauseSearch:
         for position, finding in enumerate(traced):
             if finding.id not in self.causes:
                 self._choose(finding, (other for other in traced[:position] if has_same_stop(other, finding)))
+
+    def _explain_logged_rejections(self, ledger: LedgerCauses) -> None:
+        """Attribute what running nodes log about policies and certificates to the setting that explains a symptom.
+
+        Their pods are closer to the symptom, so these logs would otherwise be the root cause.
+        """
+        settings = [setting for finding in self._ranked for setting in ledger.list_settings(finding)]
+        for finding in self._ranked if settings else ():
+            is_sign = finding.code in list_codes("sign-of-setting") and finding.facts.is_from_ready_pod
+            if is_sign and finding.id not in self.causes and belongs_to(ledger.network, finding):
+                self._choose(finding, settings)
 
     def _explain_symptoms(self, ledger: LedgerCauses) -> None:
         """Look for resource shortages that explain the remaining broken links.
@@ -223,6 +238,8 @@ class _CauseSearch:
             one for one in neighbours if one.code in list_codes("hang") and finding.code in list_codes("sign-of-hang")
         ]
         changes = (change for ledger in self._ledgers for change in ledger.list_changes(finding))
+        yield from (one for one in self._resolvers if is_explained_by_resolver(finding, one))
+        clocks = (clock for ledger in self._ledgers for clock in ledger.list_wrong_clocks(finding))
         if finding.code == BLOCKED:
             yield from (one for one in self._ranked if is_cause_of_refusal(one, finding))
         if finding.code == "WL-ZERO":  # whoever scaled the workload may have changed other fields too
@@ -232,11 +249,13 @@ class _CauseSearch:
                 yield from self._by_subject.get(parse_key(finding.cluster, key), ())
             yield from (problem for ledger in self._ledgers for problem in ledger.list_link_problems(finding))
             yield from changes
+            yield from clocks
         elif finding.code not in list_codes("no-further-cause") and not is_pod_unreachable_from_gateway(finding):
             yield from self._search(finding, is_last_resort=False)
             yield from (blocker for ledger in self._ledgers for blocker in ledger.list_startup_blockers(finding))
             yield from changes
             yield from hangs
+            yield from clocks
             yield from self._list_last_resorts(finding)
         else:
             yield from hangs

@@ -8,6 +8,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.health.dialled_addresses import (
+    find_dialled_address,
+    find_expected_addresses,
+    list_own_addresses,
+)
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.packet_loss import list_gateway_addresses
 from bevel_tui.diagnosis.health.paths import list_client_endpoints
@@ -54,7 +59,8 @@ def list_observations(
     yield from _read_sockets(snapshot, gateways)
     for state in health.nodes:
         for answer in list_conclusive_relays(snapshot, health, state):
-            yield replace(_read_relay(shape, health.nodes, state, answer), age=_find_age(snapshot, answer.asked))
+            relay = replace(_read_relay(shape, health.nodes, state, answer), age=_find_age(snapshot, answer.asked))
+            yield _compare_address(snapshot, network, relay)
         yield from _read_log(snapshot, network, state, gateways)
     for channel in () if health.is_joined else health.channels:
         connected = list_connected_clusters(shape, health.nodes, channel)
@@ -63,6 +69,19 @@ def list_observations(
         if broken.link == "chaincode" and not broken.is_refusal:  # a stuck call also holds up the peer's other requests
             stall = Observation("counters", broken.state.cluster, broken.state.cluster, "silent", error=broken.error)
             yield replace(stall, organizations=(broken.state.node.organization,), narrowed_to=("program",))
+
+
+def _compare_address(snapshot: Snapshot, network: NetworkFacts, relay: Observation) -> Observation:
+    """Turn a failed connection into a wrong DNS answer if the node did not dial its partner's gateway."""
+    address = find_dialled_address(relay.error)
+    if not address:
+        return relay
+    expected = find_expected_addresses(snapshot, network, relay.cluster, relay.host)
+    if address in expected:
+        return replace(relay, address=address)
+    if not expected or address in list_own_addresses(snapshot.cluster(relay.origin)):
+        return relay
+    return replace(relay, address=address, outcome="wrong-record")
 
 
 def _find_age(snapshot: Snapshot, time: float | None) -> float:
@@ -76,7 +95,8 @@ def _read_checks(snapshot: Snapshot, endpoints: Sequence[tuple[str, int]]) -> It
             yield from (replace(one, age=age) for one in _read_probe(check, endpoints))
         elif check.id in _CHECK_SIZES and check.vantage == HERE:
             began = age + check.duration if check.checked_at else age
-            yield from (replace(one, age=age if one.outcome == "ok" else began) for one in _read_check(check))
+            for one in _read_check(check, _find_used_address(snapshot, check)):
+                yield replace(one, age=age if one.outcome == "ok" else began)
         elif (outcome := read_outcome(check)) in LOOKUP_FAILURES:
             yield Observation("check", HERE, check.cluster, outcome, check.target, age=age, error=check.summary)
 
@@ -92,12 +112,30 @@ def _read_sockets(snapshot: Snapshot, gateways: Mapping[str, str]) -> Iterator[O
                 )
 
 
-def _read_check(check: CheckResult) -> Iterator[Observation]:
+def _find_used_address(snapshot: Snapshot, check: CheckResult) -> str:
+    """Return the address that a check used.
+
+    Older snapshots don't record it for a handshake or request. If one of the host's addresses was closed, that check
+    used an open one.
+    """
+    host, port = split_target(check.target)
+    if check.id == "tcp-connect":
+        return host
+    if check.address:
+        return check.address
+    connections = [one for one in snapshot.checks if (one.id, one.cluster) == ("tcp-connect", check.cluster)]
+    statuses = {split_target(one.target)[0]: one.status for one in connections if split_target(one.target)[1] == port}
+    if "failed" not in statuses.values():
+        return ""
+    return next((address for address, status in statuses.items() if status == "ok"), "")
+
+
+def _read_check(check: CheckResult, address: str) -> Iterator[Observation]:
     outcome = read_outcome(check)
     if outcome == "ok" and check.status != "ok":
         return
     name, port = split_target(check.target)
-    host, address = ("", name) if check.id == "tcp-connect" else (name, "")
+    host = "" if check.id == "tcp-connect" else name
     observation = Observation("check", HERE, check.cluster, "ok", host, address, port or 0, _CHECK_SIZES[check.id])
     trace = check.trace
     if outcome == "ok" or (trace and any(one.outcome == "ok" for one in trace.get_hop("address").attempts)):

@@ -100,7 +100,13 @@ def _list_affected_directions(health: Health, observations: Sequence[Observation
 
 def describe_dns_failures(health: Health) -> str:
     """Return a clause about the failing DNS lookups that keep nodes from connecting, or "" if there are none."""
-    return f"DNS lookups are failing in {join_names(health.dns_failures, most=3)}" if health.dns_failures else ""
+    if not health.dns_failures:
+        return ""
+    clusters = join_names(health.dns_failures, most=3)
+    failures = (fault.failure for fault in health.faults if fault.failure.origin in health.dns_failures)
+    if {one.outcome for one in failures} & LOOKUP_FAILURES == {"wrong-record"}:
+        return f"pods in {clusters} resolve names to the wrong address"
+    return f"DNS lookups are failing in {clusters}"
 
 
 def describe_split(health: Health, cluster: str = "") -> str:

@@ -72,6 +72,8 @@ def find_failed_lookup(finding: FindingDraft) -> FailedLookup | None:
 def classify_connection_error(error: str) -> HopOutcome:
     """Return how far a gRPC request got [grpc-go: transport/http2_client.go]. A plain timeout does not reveal that."""
     if _FAILED_LOOKUP.search(error) or "no such host" in error:
+        if "server misbehaving" in error:  # the cluster's DNS has responded, with a server failure
+            return "no-upstream"
         return "no-record" if "no such host" in error else "no-resolver"
     if "x509:" in error or " tls:" in error:
         return "certificate" if "x509:" in error or "certificate" in error else "not-tls"

@@ -42,6 +42,12 @@ def find_majority_clock(snapshot: Snapshot) -> ClockGroup | None:
     return None
 
 
+def measure_clock_error(snapshot: Snapshot, cluster: str) -> float:
+    """Return by how many seconds a cluster's clock differs from the majority's, or else from this machine's."""
+    majority = find_majority_clock(snapshot)
+    return abs(list_offsets(snapshot).get(cluster, 0.0) - (majority.offset if majority else 0.0))
+
+
 def correct_block_age(snapshot: Snapshot, age: float) -> float:
     """Convert the age of a block, measured with this machine's clock, to its age on the ledger's clock.
 

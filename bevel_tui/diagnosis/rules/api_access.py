@@ -15,9 +15,8 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
-#: the maximum latency of a small request, and the maximum clock skew, both in seconds
+#: the maximum latency of a small request, in seconds
 SLOW = 2.0
-SKEW = 30.0
 #: the oldest Kubernetes version that Bevel v1.3.0 supports, according to the prerequisites in its documentation
 OLDEST = (1, 28)
 
@@ -101,7 +100,7 @@ def report_missing_access(cluster: ClusterSnapshot) -> Iterator[FindingDraft]:
 
 @cluster_rule
 def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
-    """Report a slow API server, clock skew, an old Kubernetes version, and resource kinds that cannot be read."""
+    """Report a slow API server, an old Kubernetes version, and resource kinds that cannot be read."""
     access = cluster.access
     name = cluster.cluster
     item = locate_cluster(cluster.cluster)
@@ -109,11 +108,6 @@ def report_degraded_access(cluster: ClusterSnapshot, pending: Pending) -> Iterat
         cause = f"The API server for cluster {name} took {access.latency:.1f} s to respond to a small request."
         remedy = "Check the load on the control plane and the network connection to it."
         yield item.report("API-SLOW", cause, remedy, command=kubectl(None, "get --raw /readyz?verbose"))
-    if access.skew is not None and abs(access.skew) > SKEW:
-        direction = "ahead of" if access.skew > 0 else "behind"
-        cause = f"The clock in cluster {name} is {abs(access.skew):.0f} s {direction} this machine's clock."
-        remedy = "Synchronize both clocks with NTP. New certificates may not be valid in the cluster yet."
-        yield item.report("API-SKEW", cause, remedy)
     version = re.match(r"v?(\d+)\.(\d+)", access.version)
     if version and (int(version[1]), int(version[2])) < OLDEST:
         cause = f"Cluster {name} is running Kubernetes {access.version}. Bevel's charts require 1.28 or later."

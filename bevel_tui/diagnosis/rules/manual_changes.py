@@ -76,7 +76,9 @@ def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> FindingD
         f"{problem} ({clause}).",
         remedy,
         command=build_repair_command(snapshot, change),
-        facts=Facts(is_image_changed=is_image_changed, problem=f"{problem}.", change=clause),
+        facts=Facts(
+            is_image_changed=is_image_changed, problem=f"{problem}.", change=clause, changed_at=parse_time(change.when)
+        ),
         evidence=(*fields, f"{change.by or 'somebody'} {change.when}".strip()),
     )
 

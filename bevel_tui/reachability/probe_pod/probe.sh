@@ -25,12 +25,17 @@ why() { # host, seconds that its lookup took
   case "$(query "$1")" in
     missing) ;;
     found) say resolver "$1" no-resolver ;; # the record exists, so the first query was lost
-    unknown) [ "$2" -lt 4 ] || say resolver "$1" no-resolver ;;
-    *) case "$(query "kubernetes.default.${services:-svc.cluster.local}")" in
-         found|missing) say resolver "$1" no-upstream ;;
-         *) say resolver "$1" no-resolver ;;
-       esac ;;
+    unknown) [ "$2" -lt 4 ] || locate "$1" ;;
+    *) locate "$1" ;;
   esac
+}
+locate() { # a DNS that answers for its own Services has received the query, and is waiting for another server
+  case "$(query "kubernetes.default.${services:-svc.cluster.local}")" in
+    found|missing) word=no-upstream ;;
+    unknown) if [ -n "$(resolve kubernetes.default.svc)" ]; then word=no-upstream; else word=no-resolver; fi ;;
+    *) word=no-resolver ;;
+  esac
+  say resolver "$1" "$word"
 }
 whole() { case "$1" in *:*) printf '[%s]:%s' "$1" "$2" ;; *) printf '%s:%s' "$1" "$2" ;; esac; }
 connect() {

@@ -11,6 +11,7 @@ from dataclasses import replace
 
 from bevel_tui.reachability.trace.elimination import HERE, is_before_address
 from bevel_tui.reachability.trace.hops import find_stop, list_traced_suspects
+from bevel_tui.reachability.trace.resolvers import advise_on_upstream, advise_on_wrong_address
 from bevel_tui.reachability.trace.suspects import describe_other_suspects
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import CommandAccess, kubectl
@@ -391,10 +392,11 @@ def _explain_pod_lookup(trace: PathTrace) -> Explanation:
     domain = address_names.find_domain(trace.host)
     if trace.outcome == "no-upstream":
         cause = f"The DNS of cluster {trace.origin} resolves its own Services, but gets no answer from its upstream name servers."
-        remedy = "Check the forward addresses in the CoreDNS Corefile, and that CoreDNS can reach them on port 53."
-    elif trace.outcome == "wrong-record":
+        return _explain(cause, advise_on_upstream(trace.origin), "kube-system", "logs -l k8s-app=kube-dns --tail=20")
+    if trace.outcome == "wrong-record":
         address = split_target(trace.get_hop("address").name)[0]
         cause = f"Pods in {trace.origin} resolve {trace.host} to {address}, which does not lead to the gateway in {trace.cluster}."
+        remedy = advise_on_wrong_address(trace.origin, address)
     elif domain:
         remedy = f"The resolver in {trace.origin} returns no address. {address_names.advise_resolution(domain)}"
     return _explain(cause, remedy, "kube-system", "get configmap coredns -o yaml")

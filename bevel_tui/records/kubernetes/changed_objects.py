@@ -7,6 +7,8 @@ harmless.
 from __future__ import annotations
 
 import json
+import re
+import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
@@ -29,6 +31,11 @@ REMOVED = " (removed)"
 _SHOWN_PARTS = 4
 #: the fields that are used to display a list item; any other field may contain secrets
 _SHOWN_FIELDS = ("value", "port", "containerPort", "host", "name")
+#: the fields that determine what a pod runs, which a deployment repairs: a container, or its image, command or arguments
+CONTAINER_FIELD = re.compile(
+    r"template\.spec\.(initContainers|containers)\[[^]]+\](\.image|\.command|\.args)?( \(removed\))?"
+)
+_OPTION = re.compile(r"--X?[a-z][a-z0-9]*(?:[.-][a-z0-9]+)*")
 
 
 def record_changes(blank: ChangedObject, changes: Sequence[FieldChange]) -> ChangedObject:
@@ -118,10 +125,11 @@ def _describe_values(kind: str, change: FieldChange) -> tuple[str, str]:
 
 
 class _Part(NamedTuple):
-    """A line, an argument or an item of a value."""
+    """A line, an argument or an item of a value. `masked` is shown instead of a `text` that is not harmless."""
 
     text: str
     is_harmless: bool
+    masked: str = MASK
 
 
 def _split_value(value: object, path: tuple[str, ...]) -> Iterator[_Part]:
@@ -136,9 +144,31 @@ def _split_value(value: object, path: tuple[str, ...]) -> Iterator[_Part]:
         for item_path, item in locate_items(path, value):
             yield from _split_value(item, item_path)
     elif value is not None:
-        yield from (_Part(line.strip(), is_harmless(line, path)) for line in str(value).splitlines())
+        for line in str(value).splitlines():
+            is_command_line = not {"args", "command"}.isdisjoint(path) and not is_secret_field(path)
+            if is_command_line and not is_harmless(line, path):
+                yield from _split_command_line(line, path)
+            else:
+                yield _Part(line.strip(), is_harmless(line, path))
+
+
+def _split_command_line(line: str, path: tuple[str, ...]) -> Iterator[_Part]:
+    """Split a line of a start script into options, so that a change can be named. All other words stay masked."""
+    try:
+        words = shlex.split(line.strip().removesuffix("\\"))
+    except ValueError:
+        words = [line.strip()]
+    while words:
+        word = words.pop(0)
+        name, separator, _ = word.partition("=")
+        if not _OPTION.fullmatch(name):
+            yield _Part(word, is_harmless=False)
+            continue
+        if not separator and words and (is_secret_field([name]) or not words[0].startswith("-")):
+            word = f"{name}={words.pop(0)}"
+        yield _Part(word, is_harmless(word, path), name if word == name else f"{name}={MASK}")
 
 
 def _join_parts(parts: Iterable[_Part]) -> str:
-    texts = list(dict.fromkeys(part.text if part.is_harmless else MASK for part in parts if part.text))
+    texts = list(dict.fromkeys(part.text if part.is_harmless else part.masked for part in parts if part.text))
     return " ".join(texts[:_SHOWN_PARTS]) + (" …" if len(texts) > _SHOWN_PARTS else "")

@@ -22,6 +22,7 @@ from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
 from bevel_tui.records.kubernetes.changed_objects import (
+    CONTAINER_FIELD,
     CREATED,
     DELETED,
     describe_edit,
@@ -39,10 +40,6 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 #: the workload kinds that a deployment repairs
 KINDS = ("StatefulSet", "Deployment")
-#: the fields that determine what a pod runs: a container, or its image, command or arguments
-_CONTAINER_FIELD = re.compile(
-    r"template\.spec\.(initContainers|containers)\[[^]]+\](\.image|\.command|\.args)?( \(removed\))?"
-)
 #: A Job is immutable and may be deleted once it finishes. A gateway modifies its own CRDs
 _UNCOMPARED_KINDS = ("Job", "CustomResourceDefinition")
 _UNCOMPARED_DOCUMENT = re.compile(rf"^kind: ({'|'.join(_UNCOMPARED_KINDS)})$", re.MULTILINE)
@@ -162,7 +159,7 @@ def changed_workload(
     for change in list_changes(observed, str(step.namespace), records[-1]):
         if _is_stopped(change):
             return f"{change.kind} {change.name} is scaled to 0"
-        container_fields = list(filter(_CONTAINER_FIELD.fullmatch, change.fields))
+        container_fields = list(filter(CONTAINER_FIELD.fullmatch, change.fields))
         if container_fields and change.kind in KINDS and not adopted:
             return f"{change.kind} {change.name} was changed ({describe_field(change, container_fields[0])})"
     return ""

@@ -1,0 +1,45 @@
+"""Say at which stages of a transaction a symptom occurs, so that only settings that affect these stages are suspected."""
+
+from __future__ import annotations
+
+from bevel_tui.diagnosis.health.model import BrokenLink, Health
+from bevel_tui.records.ledger_configuration import AffectedStage
+
+Stages = frozenset[AffectedStage]
+
+#: No setting explains any other link, such as a pod that is down or a gateway that is unreachable.
+_BY_LINK: dict[str, Stages] = {
+    "certificate": frozenset({"connect"}),
+    "peers": frozenset({"connect"}),
+    "chaincode": frozenset({"endorse"}),
+    "channel": frozenset({"connect", "order", "deliver"}),
+    "vote": frozenset({"connect", "order"}),
+    "blocks": frozenset({"connect", "deliver"}),
+}
+#: for failing requests, by `BrokenLink.step`
+_BY_STEP: dict[str, Stages] = {
+    "chaincode": frozenset({"endorse"}),
+    "relay": frozenset({"connect"}),
+    "ordering": frozenset({"submit", "order"}),
+    "pool": frozenset({"submit", "order"}),
+    "block": frozenset({"order", "validate"}),
+    "commit": frozenset({"order", "deliver", "validate"}),
+}
+_ENDORSEMENT: Stages = frozenset({"connect", "endorse"})
+
+
+def list_link_stages(broken: BrokenLink) -> Stages:
+    """Return the stages at which a setting could have broken a link."""
+    if broken.link == "requests":
+        return _BY_STEP.get(broken.step, _ENDORSEMENT)
+    return _BY_LINK.get(broken.link, frozenset())
+
+
+def list_outage_stages(health: Health) -> Stages:
+    """Return the stages at which a setting could have stopped a ledger. There are none if it needs nodes that are down."""
+    if any(state.state != "ready" for state in health.failed_nodes) or health.failed_links or health.dns_failures:
+        return frozenset()
+    stages = frozenset[AffectedStage]().union(*map(list_link_stages, health.broken_links))
+    if health.is_consensus_down:
+        return stages | {"connect", "order"}
+    return stages or _ENDORSEMENT
