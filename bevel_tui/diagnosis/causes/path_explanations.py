@@ -81,7 +81,7 @@ def _locate_lost_connection(ledger: LedgerCauses, root: FindingDraft) -> Clue | 
 
 
 def _explain_lost_channel(ledger: LedgerCauses, root: FindingDraft) -> Clue | None:
-    for broken in ledger.list_described_links(root):
+    for broken in ledger.list_described_links(root) if root.code == "LEDGER-CHANNEL" else ():
         path_pod = next((one for one in ledger.pods if one.state == broken.state), None)
         if broken.link == "channel" and path_pod is not None:
             return explain_lost_channel(path_pod, broken.channels)
