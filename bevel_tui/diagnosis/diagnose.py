@@ -25,6 +25,7 @@ from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes, is
 from bevel_tui.diagnosis.remedies.lost_cluster_remedies import explain_lost_cluster
 from bevel_tui.diagnosis.rules.all_rules import MULTI_CLUSTER_RULES, collect_findings
 from bevel_tui.diagnosis.rules.api_access import is_cluster_responding
+from bevel_tui.diagnosis.rules.clock_skew import report_wrong_clocks
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.fallback_rules import report_unrecognized_problems
 from bevel_tui.diagnosis.rules.not_yet_created import find_pending_objects
@@ -74,11 +75,12 @@ def diagnose_objects(cluster: ClusterSnapshot, pending: Pending) -> tuple[Findin
     Unlike `diagnose`, this keeps the findings about objects that are only waiting as expected, and does not change
     severities.
     """
-    findings = collect_findings(cluster, pending)
+    alone = Snapshot(cluster.now, (cluster,))
+    findings = (*collect_findings(cluster, pending), *report_wrong_clocks(alone))
     if len(findings) < 2 or all(finding.severity == "info" for finding in findings):
         return findings
     unordered = {finding.id: finding for finding in findings}
-    linked = link_causes(Snapshot(cluster.now, (cluster,)), findings)
+    linked = link_causes(alone, findings)
     ordered = [replace(unordered.pop(one.id), caused_by=one.caused_by) for one in linked]
     return (*ordered, *unordered.values())
 

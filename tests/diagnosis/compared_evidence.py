@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.measurements import ConnectionCounts, Measurements
+from bevel_tui.records.measurements import ConnectionCounts, Measurements, ResourceUsage, VolumeSpace
 from tests.diagnosis.generated_networks import ADDRESSES, add_relay, list_peers
-from tests.diagnosis.ledger_snapshots import JUST_NOW, describe, each, fabric_pages, take
+from tests.diagnosis.ledger_snapshots import JUST_NOW, LONG_AGO, describe, each, fabric_pages, take
 
 SMALL = ("fabric", ("maker", "east", 3, 1), ("carrier", "west", 0, 1))
 SERVER_FAILURE = "dial tcp: lookup peer0.maker-net.east.example.test on 10.96.0.10:53: server misbehaving"
@@ -71,16 +71,30 @@ def fill_gateway(count, address="192.0.2.77"):
     return change_cluster(add_objects(snapshot, "east", service, pod), "east", measurements=measurements)
 
 
-def restart_peer(finished_at=JUST_NOW):
+def add_measurements(snapshot, name, pod_name, *, free_bytes=1 << 30, cpu=0.1):
+    """Give a pod a volume and a container that is limited to one core, and measure both."""
+    objects = snapshot.cluster(name).objects
+    pod = next(one for one in objects["Pod"] if one["metadata"]["name"] == pod_name)
+    container = {"name": "main", "resources": {"limits": {"cpu": "1"}}}
+    volume = {"name": "data", "persistentVolumeClaim": {"claimName": "data"}}
+    changed = {**pod, "spec": {**pod["spec"], "containers": [container], "volumes": [volume]}}
+    namespace = pod["metadata"]["namespace"]
+    usage = {f"{namespace}/{pod_name}/main": ResourceUsage(cpu)}
+    measurements = Measurements(usage, {f"{namespace}/data": VolumeSpace(1 << 32, free_bytes)})
+    pods = tuple(changed if one is pod else one for one in objects["Pod"])
+    return change_cluster(snapshot, name, objects={**objects, "Pod": pods}, measurements=measurements)
+
+
+def restart_peer(finished_at=JUST_NOW, restarts=1):
     """Carrier's peer was killed. Its new container is ready, but has not been queried yet."""
     snapshot = take_small()
     objects = snapshot.cluster("west").objects
     container = {
         "name": "peer0",
         "ready": True,
-        "restartCount": 1,
+        "restartCount": restarts,
         "state": {"running": {"startedAt": finished_at}},
-        "lastState": {"terminated": {"exitCode": 137, "finishedAt": finished_at}},
+        "lastState": {"terminated": {"exitCode": 137, "startedAt": LONG_AGO, "finishedAt": finished_at}},
     }
     pods = [
         {**pod, "status": {**pod["status"], "containerStatuses": [container]}}

@@ -83,8 +83,8 @@ def test_warning_about_the_access_explains_nothing(access):
     snapshot = read("besu-removed-peers")
     clusters = (replace(cluster, access=replace(cluster.access, **access)) for cluster in snapshot.clusters)
     diagnosis = diagnose(replace(snapshot, clusters=tuple(clusters)))
-    warnings = [root for root in diagnosis.roots if root.kind == "Cluster"]
-    assert [(root.severity, diagnosis.consequences(root)) for root in warnings] == [("warning", ())] * 2
+    warnings = [root for root in diagnosis.roots if root.kind in {"Cluster", "Clock"}]
+    assert {(root.severity, diagnosis.consequences(root)) for root in warnings} == {("warning", ())}
 
 
 @pytest.mark.parametrize("is_in_cluster", [True, False])

@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.causes.affected_stages import list_link_stages, list_ou
 from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_path_pods, sort_links
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.diagnosis.health.model import BrokenLink
+from bevel_tui.diagnosis.health.model import VOTER_ROLES, BrokenLink
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure
 from bevel_tui.diagnosis.relations.clocks import measure_clock_error
@@ -25,6 +25,7 @@ from bevel_tui.diagnosis.relations.failed_checks import is_timed_out
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
 from bevel_tui.diagnosis.rules.clock_skew import SKEW
 from bevel_tui.diagnosis.rules.cluster_resolvers import UPSTREAM
+from bevel_tui.diagnosis.rules.commit_delays import is_keeping_up
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, list_blamed_nodes, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.ledger_settings import LEDGER_SETTING, list_configuration_suspects
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
@@ -135,6 +136,8 @@ class LedgerCauses:
         slow down all of their pods, so they only explain general slowness. They do not explain an unresponsive node if
         other nodes on the same machine are responding.
         """
+        if not self._may_be_overloaded(symptom):
+            return
         is_slow = symptom.code in list_codes("slowness") and not self.health.unknown_voters
         is_overloaded = is_timed_out(symptom) or symptom.code in list_codes("sign-of-overload")
         codes: set[str] = set()
@@ -150,6 +153,17 @@ class LedgerCauses:
                 yield from filter(None, [shortages.get(path_pod.item)])
             elif path_pod.state is None or path_pod.state.pod or symptom.kind == "Pod":
                 yield from (shortages[item] for item in path_pod.list_items() if item in shortages)
+
+    def _may_be_overloaded(self, symptom: FindingDraft) -> bool:
+        """Load makes a node slow. It doesn't make it refuse requests, or delay commits at a node that keeps up."""
+        links = self.list_described_links(symptom)
+        if symptom.code == OUTAGE and not self.health.is_consensus_down:
+            links = list(self.health.broken_links)
+        for broken in links:
+            is_waiting = broken.step == "commit" and is_keeping_up(self.health, broken.state)
+            if not (broken.is_refusal or is_waiting):
+                return True
+        return not links
 
     def _has_responding_neighbour(self, path_pod: PathPod) -> bool:
         """Return whether another ledger node on the same machine as the pod is responding."""
@@ -242,13 +256,36 @@ class LedgerCauses:
         return [finding for finding in findings if finding.severity == "error" and belongs_to(self.network, finding)]
 
     def list_link_problems(self, finding: FindingDraft) -> Iterator[FindingDraft]:
-        """Yield the errors of objects that lie between the two ends of the link that a finding describes."""
+        """Yield the errors of the objects at and between the two ends of the link that a finding describes."""
         errors = self.list_errors(self._findings.values())
         for broken in self.list_described_links(finding):
             if broken.far_ends:
                 objects = self._list_long_lived_objects((broken.state, *broken.far_ends))
                 yield from (error for error in self._list_blamed(errors, objects) if not is_lost_contact(error))
                 yield from self._list_obstacles(errors, broken.far_ends)
+            else:
+                yield from self._list_pod_faults(errors, [broken.state])
+
+    def _list_pod_faults(self, errors: Sequence[FindingDraft], states: Sequence[NodeState]) -> Iterator[FindingDraft]:
+        """Yield the definite faults of these nodes' pods, volumes and machines. A pod can stay ready on a full disk."""
+        items = {item for path_pod in self.pods if path_pod.state in states for item in path_pod.list_items()}
+        for error in errors:
+            is_definite = not (is_symptom(error) or is_lost_contact(error) or error.code in list_codes("shortage"))
+            if is_definite and locate_finding(error) in items:
+                yield error
+
+    def list_missing_endorsers(self, refusal: FindingDraft) -> Iterator[FindingDraft]:
+        """Yield the faults of other peers, and the partition, that can leave a peer without an endorsement plan."""
+        if refusal.code != "LEDGER-PLAN" or not self.list_described_links(refusal):
+            return
+        errors = [error for error in self.list_errors(self._findings.values()) if error.code != refusal.code]
+        for broken in sort_links(self.health):
+            if broken.state.node.role not in VOTER_ROLES and broken.link != "requests":
+                yield from (error for error in errors if _describes(error, broken))
+                yield from self._list_blamed(
+                    errors, [parse_key(broken.state.cluster, key) for key in broken.state.workloads]
+                )
+        yield from filter(None, [self.find_outage(PARTITION)])
 
     def _list_long_lived_objects(self, states: Sequence[NodeState]) -> list[ClusterItem]:
         node_ids = {state.node.id for state in states}
@@ -298,6 +335,8 @@ class LedgerCauses:
             yield from self.list_changes(outage)
         roots = [self._find_root(finding) for finding in own if is_lost_contact(finding)]
         yield from filter(self.explains_halt, roots)
+        voters = [state for state in self._needed_nodes if state.node.role in VOTER_ROLES]
+        yield from map(self._find_root, self._list_pod_faults(own, voters if self.health.is_consensus_down else ()))
         rounds = self.find_outage(ROUNDS)
         if rounds:
             yield rounds

@@ -248,6 +248,7 @@ class _CauseSearch:
             for key in finding.blames:
                 yield from self._by_subject.get(parse_key(finding.cluster, key), ())
             yield from (problem for ledger in self._ledgers for problem in ledger.list_link_problems(finding))
+            yield from (one for ledger in self._ledgers for one in ledger.list_missing_endorsers(finding))
             yield from changes
             yield from clocks
         elif finding.code not in list_codes("no-further-cause") and not is_pod_unreachable_from_gateway(finding):

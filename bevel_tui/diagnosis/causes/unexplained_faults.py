@@ -28,6 +28,8 @@ from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 RESTART = "LEDGER-RESTART"
 #: For this many seconds after a container has exited, its node may not have found the others again.
 _RECENT_SECONDS = 120.0
+#: A container that exits sooner may only have been waiting for another one during a deployment.
+_STARTED_SECONDS = 30.0
 
 
 def report_unexplained_faults(snapshot: Snapshot, findings: Sequence[FindingDraft]) -> Iterator[FindingDraft]:
@@ -74,13 +76,16 @@ def _report_node(
 ) -> FindingDraft | None:
     organization = health.organizations.get(state.node.organization)
     is_unproven = health.answer != "yes" or (organization is not None and organization.answer != "yes")
-    if state.state != "down" and not (state.state == "ready" and is_unproven):
-        return None
     for pod in list_node_pods(cluster, state):
         for container in pod.statuses:
             ended = container.terminated or container.last_terminated
-            if ended and not pod.is_being_deleted and age(cluster, ended.finished_at) < _RECENT_SECONDS:
+            if not ended or pod.is_being_deleted or age(cluster, ended.finished_at) >= _RECENT_SECONDS:
+                continue
+            if state.state == "down" or (state.state == "ready" and is_unproven):
                 return _report_exit(cluster, state, pod, container)
+            lifetime = age(cluster, ended.started_at) - age(cluster, ended.finished_at)
+            if container.restarts > 1 and lifetime >= _STARTED_SECONDS:  # it works, but only between restarts
+                return replace(_report_exit(cluster, state, pod, container), severity="warning")
     if state.state != "down":
         return None
     is_blocking = state.node.organization in health.blocked
@@ -100,9 +105,10 @@ def _locate_node(state: NodeState) -> ClusterItem:
 
 def _report_exit(cluster: ClusterSnapshot, state: NodeState, pod: Pod, container: ContainerStatus) -> FindingDraft:
     ended = container.terminated or container.last_terminated
+    progress = "has restarted" if state.state == "ready" else "is restarting"
     error = find_exit_error(cluster, pod, container)
     cause = (
-        f"Node {state.node} is restarting, because container {container.name} exited with code {ended.exit_code} "
+        f"Node {state.node} {progress}, because container {container.name} exited with code {ended.exit_code} "
         f"{age(cluster, ended.finished_at):.0f} s ago."
     )
     previous = "" if container.terminated else " --previous"

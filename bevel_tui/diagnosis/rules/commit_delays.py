@@ -66,6 +66,12 @@ def explain_commit_delay(health: Health, state: NodeState) -> CommitDelay:
     )
 
 
+def is_keeping_up(health: Health, state: NodeState) -> bool:
+    """Return whether a node is known to be level with the other nodes on all of its channels."""
+    compared = [one for one in _list_heights(health, state) if one.peers is not None or one.voters is not None]
+    return bool(compared) and all(one.newest - one.own <= _TOLERATED_LAG for one in compared)
+
+
 def _list_heights(health: Health, state: NodeState) -> list[_Heights]:
     voters = [one for one in health.nodes if one.node.role in VOTER_ROLES]
     peers = [one for one in health.nodes if one.node.role not in VOTER_ROLES and one.node != state.node]

@@ -1,0 +1,88 @@
+"""A fault that explains a symptom comes before it, and one that cannot explain it does not."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.records.ledger_configuration import LedgerChange, LedgerConfiguration, SettingChange
+from bevel_tui.records.snapshot import Access
+from tests.diagnosis.compared_evidence import add_measurements, change_cluster, restart_peer, take_small
+from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, NOW, TWO, besu_pages, describe, each, fabric_pages, take
+from tests.diagnosis.request_counters import count, list_roots, write_calls
+
+PEER = "fabric-peernode-peer0-0"
+
+
+def fail_requests(method, **codes):
+    return count(take(describe(*TWO), HEALTHY), "carrier/peer0", "", write_calls(method, **codes))
+
+
+def change_setting(snapshot, stage):
+    setting = SettingChange("Orderer/Example", "example", "1", "2", stages=(stage,))
+    configuration = LedgerConfiguration("allchannel", changes=(LedgerChange((setting,), block=8, time=NOW - 60),))
+    answers = [
+        replace(one, configurations=(configuration,)) if one.program == "peer" else one for one in snapshot.answers
+    ]
+    return replace(snapshot, answers=tuple(answers))
+
+
+def test_a_full_volume_explains_the_failing_requests_of_a_ready_peer():
+    snapshot = add_measurements(fail_requests("Endorse", DeadlineExceeded=9), "west", PEER, free_bytes=0)
+    assert list_roots(snapshot) == [("PVC-FULL", "error")]
+
+
+def test_a_full_volume_explains_why_a_ready_validator_creates_no_blocks():
+    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(300, 300)))
+    snapshot = add_measurements(snapshot, "east", "besu-node-validator-1-0", free_bytes=0)
+    assert list_roots(snapshot) == [("PVC-FULL", "error")]
+
+
+@pytest.mark.parametrize(("height", "code"), [(9, "LEDGER-REQUESTS"), (2, "POD-LIMIT")])
+def test_a_busy_peer_only_explains_late_commits_if_it_is_behind(height, code):
+    snapshot = add_measurements(fail_requests("CommitStatus", DeadlineExceeded=9), "west", PEER, cpu=1.0)
+    figures = [replace(one, height=height) if one.organization == "carrier" else one for one in snapshot.ledgers]
+    assert list_roots(replace(snapshot, ledgers=tuple(figures))) == [(code, "error")]
+
+
+@pytest.mark.parametrize(("stage", "code"), [("submit", "LEDGER-CHANGED"), ("endorse", "LEDGER-REQUESTS")])
+def test_a_changed_setting_only_explains_failures_at_its_stage(stage, code):
+    assert list_roots(change_setting(fail_requests("Submit", Unavailable=9), stage)) == [(code, "error")]
+
+
+def test_a_changed_setting_explains_running_orderers_without_a_leader():
+    snapshot = take(describe(*TWO), fabric_pages(each(2, 2), each(0)))
+    assert list_roots(change_setting(snapshot, "order")) == [("LEDGER-CHANGED", "error")]
+
+
+def test_a_changed_setting_does_not_explain_hung_orderers():
+    snapshot = take(describe(*TWO), fabric_pages(each(2, 2), each(0)), hung=("maker/orderer1", "maker/orderer2"))
+    assert {code for code, _ in list_roots(change_setting(snapshot, "order"))} == {"POD-HUNG"}
+
+
+def test_the_wrong_clock_of_one_cluster_explains_a_halted_chain():
+    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(900, 900)))
+    snapshot = change_cluster(change_cluster(snapshot, "east", access=Access(skew=0)), "west", access=Access(skew=-300))
+    assert [(root.code, root.cluster) for root in diagnose(snapshot).roots] == [("API-SKEW", "west")]
+
+
+def test_a_restart_quotes_the_last_error_before_it_and_not_a_later_one():
+    log = (
+        "2027-01-15 07:59:49.000 UTC 0001 PANI [gossip.state] deliverPayloads -> Cannot commit block to the ledger",
+        "2027-01-15 07:59:58.000 UTC 0002 ERRO [gateway] endorsementPlan -> no combination of peers",
+    )
+    (root,) = diagnose(change_cluster(restart_peer(), "west", logs={f"carrier-net/{PEER}/peer0": log})).roots
+    assert (root.code, root.severity) == ("LEDGER-RESTART", "error")
+    assert root.facts.quotation.endswith("Cannot commit block to the ledger")
+
+
+@pytest.mark.parametrize(("restarts", "roots"), [(1, []), (2, [("LEDGER-RESTART", "warning")])])
+def test_a_node_that_works_again_is_only_reported_if_it_keeps_restarting(restarts, roots):
+    snapshot = restart_peer(restarts=restarts)
+    healthy = take_small()
+    answers = [
+        replace(one, start=f"None/{restarts}") if one.organization == "carrier" else one for one in healthy.answers
+    ]
+    assert list_roots(replace(snapshot, ledgers=healthy.ledgers, answers=tuple(answers))) == roots
