@@ -6,7 +6,8 @@ is None if the node was not asked or did not respond, which is different from an
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 
 from pydantic import ConfigDict, with_config
 
@@ -17,12 +18,11 @@ _STRICT = ConfigDict(extra="forbid")
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class SenderShare:
-    """One sender's transactions in a block. `gas` is the sum of their gas limits, and `price` is the lowest price."""
+    """One sender's part of a sample of a block's transactions. `gas` is the sum of their gas limits."""
 
     sender: str
     transactions: int
     gas: int
-    price: int = 0
 
 
 @with_config(_STRICT)
@@ -42,7 +42,7 @@ class BlockSummary:
 
     - `round`: the consensus round that produced it. It is above 0 if earlier proposers missed their turn.
     - `validators`: the validators that could sign this block, in the order of their turns.
-    - `senders`: the senders that reserved the most gas, or None if only the header was read.
+    - `senders`: the senders of a sample of its transactions, or None if only the header was read.
     """
 
     number: int
@@ -61,10 +61,13 @@ class BlockSummary:
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class WaitingSender:
-    """One sender's transactions in a node's pool.
+    """One sender's transactions in a node's pool. `transactions` only counts those in the sample that was read.
 
-    `nonce`, `gas` and `price` describe the one with the lowest nonce, which the others wait for. `next_nonce` is the
-    nonce that the chain expects from the sender. `since` is when that transaction entered the pool, by the node's clock.
+    - `nonce`, `gas`, `price`, `since`: the one that the others wait for, and when it arrived by the node's clock.
+    - `next_nonce`: the nonce that the chain expects from the sender.
+    - `is_local`: the node got them from a client, and not from another node.
+    - `is_funded`: the sender's balance covers the first one.
+    - `is_advancing`: one of the newest blocks has a transaction from the sender.
     """
 
     sender: str
@@ -74,6 +77,9 @@ class WaitingSender:
     price: int
     next_nonce: int | None = None
     since: float | None = None
+    is_local: bool = False
+    is_funded: bool = True
+    is_advancing: bool = False
 
 
 @with_config(_STRICT)
@@ -94,12 +100,13 @@ class ChainActivity:
     """One node's view of the chain at the time `asked`, by this machine's clock.
 
     - `address`: the address of the node's own key, or empty if it is unknown.
-    - `gas_price`: the price that the node suggests to wallets. `lowest_price` is the lowest that it accepts.
+    - `gas_price`: the price that the node suggests to wallets, which is at least the lowest that it puts into a block.
     - `blocks`: consecutive blocks up to the newest, oldest first. Only a few nodes are asked for more than the newest.
-    - `validators`: the validators of the next block.
+    - `validators`: the validators of the next block. Only the nodes that are asked for more blocks report them.
     - `changes`: the most recent changes of the validator set, oldest first.
-    - `open_votes`: the votes that the node casts whenever it proposes a block.
-    - `pool`: the senders that have waited longest.
+    - `open_votes`: the votes in `blocks` that have no majority yet.
+    - `pool`: the senders of transactions that a block has passed over. `overdue` counts these transactions.
+    - `hashes`: the hashes of the blocks that are compared between nodes, by number.
     - `untested`: what could not be read and why, each as a phrase for the user.
     """
 
@@ -107,11 +114,12 @@ class ChainActivity:
     address: str = ""
     chain_id: int | None = None
     gas_price: int | None = None
-    lowest_price: int | None = None
     is_syncing: bool | None = None
     blocks: tuple[BlockSummary, ...] = ()
     validators: tuple[str, ...] | None = None
     changes: tuple[ValidatorChange, ...] = ()
     open_votes: tuple[ValidatorVote, ...] | None = None
     pool: tuple[WaitingSender, ...] | None = None
+    overdue: int = 0
+    hashes: Mapping[int, str] = field(default_factory=dict, hash=False)
     untested: tuple[str, ...] = ()

@@ -92,13 +92,25 @@ def list_missed(group: Sequence[NodeReport], outsiders: Sequence[NodeState]) -> 
 
 
 def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
-    """Return the nodes with pending transactions if all nodes are running but some are not connected to each other."""
+    """Return the nodes whose pending transactions a failing link may be keeping out of blocks.
+
+    All nodes must be running, and some must be missing a connection that they are configured to have. Once transactions
+    have been seen waiting, an empty block must have arrived meanwhile, because otherwise the next block is only late.
+    """
     reports = list_peer_reports(states, "")
     if len(reports) < len(states) or not all(report.is_settled for report in reports):
         return []
-    if all(count_seen([report]) >= len(reports) for report in reports):
+    if all(count_seen([report]) >= _count_configured(report.source, states) for report in reports):
         return []
-    return [report.source for report in reports if report.figures.waiting and report.figures.peers]
+    pending = [report for report in reports if report.figures.waiting and report.figures.peers]
+    return [source for source, figures in pending if not figures.waited or (figures.block_age or 0.0) <= figures.waited]
+
+
+def _count_configured(state: NodeState, states: Sequence[NodeState]) -> int:
+    """Return how many nodes a node should see, including itself. Members of different organizations need not connect."""
+    if state.node.role != "member":
+        return len(states)
+    return sum(other.node.role != "member" or other.node.organization == state.node.organization for other in states)
 
 
 def list_connected_clusters(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> Iterable[Direction]:

@@ -17,6 +17,8 @@ EMPTY_BLOCK_PERIOD = 60
 #: the maximum seconds before validators first switch to another proposer (both genesis charts, requesttimeoutseconds)
 REQUEST_TIMEOUT = 20
 _MOST_FAILED_ROUNDS = 2
+#: a chain that needs more rounds than this is down for its clients, even if it resumes afterwards
+_MOST_DOUBTFUL_ROUNDS = 3
 
 
 def count_validators(network: Network) -> int:
@@ -41,11 +43,24 @@ def longest_pause(network: Network) -> float:
     if not isinstance(network.platform, Besu | Quorum):
         return 0.0
     failing = max(min((count_validators(network) - 1) // 3, _MOST_FAILED_ROUNDS), 0)
-    timeout = REQUEST_TIMEOUT
-    if isinstance(network.platform, Besu) and network.platform.genesis:
+    if network.platform.joins_chain:
         failing = _MOST_FAILED_ROUNDS  # the partners can add validators at any time
-        timeout = network.platform.genesis.request_timeout
-    return idle_period(network.platform) + timeout * ((1 << failing) - 1)
+    return _add_rounds(network.platform, failing)
+
+
+def find_pause(network: Network, failing: int) -> float:
+    """Return the longest gap before the next block, given that its first `failing` proposers may be down."""
+    return max(longest_pause(network), _add_rounds(read_settings(network), min(failing, _MOST_DOUBTFUL_ROUNDS)))
+
+
+def _add_rounds(platform: Besu | Quorum, failing: int) -> float:
+    timeout = platform.genesis.request_timeout if isinstance(platform, Besu) and platform.genesis else REQUEST_TIMEOUT
+    return idle_period(platform) + timeout * ((1 << failing) - 1)
+
+
+def count_needed_votes(network: Network, validators: int) -> int:
+    """Return how many of the `validators` must vote with the network's consensus protocol."""
+    return quorum(validators, read_settings(network).consensus)
 
 
 def quorum(validators: int, consensus: str) -> int:

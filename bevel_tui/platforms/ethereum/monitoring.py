@@ -18,6 +18,7 @@ from bevel_tui.platforms.common.organizations import founder, is_joining
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators, longest_pause, quorum
 from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import THIRD_PARTY_PORT
 from bevel_tui.platforms.ethereum.names import ethereum_roles
+from bevel_tui.platforms.ethereum.pool_metrics import POOL_METRICS
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView, MutableObject, Object
@@ -59,9 +60,7 @@ BESU = ClientMetrics(
     (_describe_tessera_port("besu-node"), MetricsPort("besu-node", 9545)),
     height="ethereum_blockchain_height",
     peers="ethereum_peer_count",
-    # the first is for the layered pool, the second for the sequenced pool and Besu before 23.10
-    # [TransactionPoolMetrics.java, AbstractPendingTransactionsSorter.java]
-    waiting=("besu_transaction_pool_number_of_transactions", "besu_transaction_pool_transactions"),
+    waiting=POOL_METRICS,
     transactions="besu_blockchain_chain_head_transaction_count",
 )
 QUORUM = ClientMetrics(

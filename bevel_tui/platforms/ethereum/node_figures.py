@@ -8,8 +8,12 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, count_outcomes, read_samples
+from bevel_tui.platforms.common.node_questions import Question
+from bevel_tui.platforms.ethereum.activity.node_question import ask_node
+from bevel_tui.platforms.ethereum.activity.wallet_calls import IN_SYNC_TOLERANCE
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period, longest_pause
+from bevel_tui.platforms.ethereum.pool_metrics import LAYERED_POOL, POOL_METRICS, SEQUENCED_POOL
 from bevel_tui.platforms.ethereum.rpc_interfaces import CONTAINER, TOKEN_PORT
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics, RequestCounts
@@ -19,7 +23,6 @@ _HEIGHT = "ethereum_blockchain_height"
 _BEST_HEIGHT = "ethereum_best_known_block_number"
 _PEERS = "ethereum_peer_count"
 _TIME = "besu_blockchain_chain_head_timestamp"
-_WAITING = "besu_transaction_pool_number_of_transactions"
 _COMMITTED = "besu_blockchain_chain_head_transaction_count_counter_total"
 _IN_NEWEST_BLOCK = "besu_blockchain_chain_head_transaction_count"
 #: JSON-RPC call and error counters [hyperledger/besu: TimedJsonRpcProcessor.java, TracedJsonRpcProcessor.java]
@@ -28,10 +31,8 @@ _ERRORS = "besu_rpc_errors_count_total"
 _SEND = "eth_sendRawTransaction"
 #: errors that are caused by the node, not by the transaction [JsonRpcErrorConverter.java]
 _NODE_ERRORS = frozenset({"TX_POOL_DISABLED", "CHAIN_HEAD_WORLD_STATE_NOT_AVAILABLE"})
-#: Besu disables its transaction pool while it is more than this many blocks behind [hyperledger/besu:
-#: Synchronizer.DEFAULT_IN_SYNC_TOLERANCE]
-_IN_SYNC_TOLERANCE = 5
 _ROLES = ("validator", "member")
+QUESTIONS = (Question(frozenset(_ROLES), ask_node, is_logged=False),)
 
 
 def describe_metrics(network: Network) -> NodeMetrics | None:
@@ -48,7 +49,7 @@ def describe_metrics(network: Network) -> NodeMetrics | None:
         block_period=idle_period(network.platform),
         longest_pause=longest_pause(network),
         longest_wait=2.0 * network.platform.with_genesis_settings().block_period + 0.5,
-        tolerated_lag=_IN_SYNC_TOLERANCE,
+        tolerated_lag=IN_SYNC_TOLERANCE,
         other_programs=tuple(proxies) if network.exposure.rpc == "token" else (),
     )
 
@@ -56,27 +57,30 @@ def describe_metrics(network: Network) -> NodeMetrics | None:
 def _read_numbers(page: str, *names: str) -> dict[str, int]:
     """Return the values of the named metrics.
 
-    Besu's transaction pool has several layers. Only the ``prioritized`` layer is counted, because only its transactions
+    Besu's layered pool has one gauge for each layer. Only the ``prioritized`` layer is counted, because only its transactions
     are ready to be included in a block.
     """
     samples = read_samples(page, *names)
     return {
         sample.name: sample.value
         for sample in samples
-        if sample.name != _WAITING or sample.has_labels(layer="prioritized")
+        if sample.name != LAYERED_POOL or sample.has_labels(layer="prioritized")
     }
 
 
 def _read_page(page: str, node: LedgerMetrics) -> list[LedgerMetrics]:
-    numbers = _read_numbers(page, _HEIGHT, _BEST_HEIGHT, _PEERS, _TIME, _WAITING, _COMMITTED)
+    numbers = _read_numbers(page, _HEIGHT, _BEST_HEIGHT, _PEERS, _TIME, _COMMITTED, *POOL_METRICS)
     if _HEIGHT not in numbers or _TIME not in numbers:
         return []
     node = replace(node, height=numbers[_HEIGHT], peers=numbers.get(_PEERS), block_age=node.asked - numbers[_TIME])
     node = replace(node, best_height=numbers.get(_BEST_HEIGHT))
     # the "sparse" layer holds transactions that are stuck behind a nonce gap [hyperledger/besu:
     # layered/SparseTransactions.java]
-    gapped = sum(sample.value for sample in read_samples(page, _WAITING) if sample.has_labels(layer="sparse"))
-    return [replace(node, waiting=numbers.get(_WAITING), committed=numbers.get(_COMMITTED), gapped=gapped)]
+    gapped = sum(sample.value for sample in read_samples(page, LAYERED_POOL) if sample.has_labels(layer="sparse"))
+    node = replace(node, committed=numbers.get(_COMMITTED), gapped=gapped)
+    if SEQUENCED_POOL in numbers and LAYERED_POOL not in numbers:
+        return [replace(node, waiting=numbers[SEQUENCED_POOL])]
+    return [replace(node, waiting=numbers.get(LAYERED_POOL))]
 
 
 def _read_requests(page: str) -> list[RequestCounts]:
@@ -85,10 +89,11 @@ def _read_requests(page: str) -> list[RequestCounts]:
     errors = {
         sample.labels.get("errorType", ""): sample.value for sample in samples if sample.has_labels(rpcMethod=_SEND)
     }
-    numbers = _read_numbers(page, _WAITING, _COMMITTED, _IN_NEWEST_BLOCK)
-    # if the latest block has transactions, the rest are just waiting their turn; a lone one may be underpriced
-    is_suspect = numbers.get(_IN_NEWEST_BLOCK) == 0 and numbers.get(_WAITING, 0) > 1
+    numbers = _read_numbers(page, LAYERED_POOL, _COMMITTED, _IN_NEWEST_BLOCK)
+    # The sequenced pool's gauge is no evidence here, because it includes transactions behind a nonce gap.
+    # If the latest block has transactions, the rest are just waiting their turn. A lone one may be underpriced.
+    is_suspect = numbers.get(_IN_NEWEST_BLOCK) == 0 and numbers.get(LAYERED_POOL, 0) > 1
     return [
         count_outcomes("pool", max(calls - sum(errors.values()), 0), errors, _NODE_ERRORS),
-        RequestCounts("block", passed=numbers.get(_COMMITTED, 0), waiting=numbers[_WAITING] if is_suspect else 0),
+        RequestCounts("block", passed=numbers.get(_COMMITTED, 0), waiting=numbers[LAYERED_POOL] if is_suspect else 0),
     ]
