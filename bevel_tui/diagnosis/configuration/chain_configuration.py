@@ -6,35 +6,52 @@ Each node only knows its own address, so the names come from the reports of all 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.chain_activity import ChainActivity, ValidatorChange
 from bevel_tui.records.ledger_configuration import (
     LedgerChange,
     LedgerConfiguration,
     LedgerSetting,
+    PresetDifference,
     SettingChange,
 )
-from bevel_tui.records.snapshot import ProcessQueryResult
+from bevel_tui.records.snapshot import ProcessQueryResult, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
 VALIDATORS = "validators"
+_VOTE_BACK = (
+    "Unless a deployment is still adding the validator, have more than half of the validators vote for {addresses}. "
+    'See "Vote on a validator" in docs/reference/besu.md.'
+)
+_START_OR_VOTE = (
+    "Ask the owner of the new validator to start it. Once there are blocks again, it can be voted out. If no node has "
+    'its key, see "Vote on a validator" in docs/reference/besu.md.'
+)
 
 
-def describe_chain(answers: Sequence[ProcessQueryResult]) -> LedgerConfiguration | None:
-    """Return the configuration that one network's nodes report, or None if none has listed the validators.
-
-    No change is marked as harmful. Whether one is shows in the blocks, and LEDGER-TURNS then names it.
-    """
+def describe_chain(snapshot: Snapshot, network: str) -> LedgerConfiguration | None:
+    """Return the configuration that the named network's nodes report, or None if none has listed the validators."""
+    answers = [answer for answer in snapshot.answers if answer.network == network]
     activities = [answer.activity for answer in answers if answer.activity and answer.activity.validators]
-    if not activities:
+    shape = next((read_shape(one.document) for one in snapshot.networks if one.name == network), None)
+    if not activities or shape is None:
         return None
     names = name_addresses(answers)
     newest = max(activities, key=lambda activity: activity.blocks[-1].number if activity.blocks else 0)
     validators = newest.validators or ()
     settings = (LedgerSetting(VALIDATORS, "validators", _count_validators(validators), validators),)
+    wanted = name_addresses(answer for answer in answers if answer.program == "validator")
+    unlisted = {address: name for address, name in wanted.items() if address not in validators}
+    # An address without a name may belong to a node of the preset that is down, unless there are too many.
+    has_strangers = len(validators) + len(unlisted) > sum(node.role == "validator" for node in shape.nodes)
+    is_ours = has_strangers and not shape.network.platform.joins_chain
+    idle = {*validators} - {*names, *(block.proposer for block in newest.blocks)} if is_ours else set()
     changes = [*_describe_open_votes(newest, names)]
-    changes += [_describe_change(change, names) for change in list_validator_changes(activities)]
-    return LedgerConfiguration(settings=settings, changes=tuple(changes))
+    changes += [_describe_change(change, names, {*unlisted, *idle}) for change in list_validator_changes(activities)]
+    differences = (_describe_difference(unlisted),) if unlisted else ()
+    return LedgerConfiguration(settings=settings, changes=tuple(changes), differences=differences)
 
 
 def name_addresses(answers: Iterable[ProcessQueryResult]) -> dict[str, str]:
@@ -56,7 +73,14 @@ def _count_validators(addresses: Sequence[str]) -> str:
     return "1 validator" if len(addresses) == 1 else f"{len(addresses)} validators"
 
 
-def _describe_change(change: ValidatorChange, names: Mapping[str, str]) -> LedgerChange:
+def _describe_difference(unlisted: Mapping[str, str]) -> PresetDifference:
+    listed = join_names(list(unlisted.values()), most=3)
+    change = SettingChange(VALIDATORS, "validators", f"with {listed}", f"without {listed}", ("order",))
+    return PresetDifference(change, _VOTE_BACK.format(addresses=join_names(list(unlisted), most=3)))
+
+
+def _describe_change(change: ValidatorChange, names: Mapping[str, str], suspects: set[str]) -> LedgerChange:
+    """Only a change that concerns one of the `suspects` can cost the chain its quorum."""
     added = [names.get(address, address) for address in change.after if address not in change.before]
     removed = [names.get(address, address) for address in change.before if address not in change.after]
     details = [f"{word} {join_names(own, most=3)}" for word, own in (("with", added), ("without", removed)) if own]
@@ -64,7 +88,10 @@ def _describe_change(change: ValidatorChange, names: Mapping[str, str]) -> Ledge
         VALIDATORS, "validators", str(len(change.before)), f"{len(change.after)}, {', '.join(details)}"
     )
     voters = tuple(names.get(vote.voter, vote.voter) for vote in change.votes)
-    return LedgerChange((setting,), change.number, change.time, voters)
+    if suspects.isdisjoint({*change.before} ^ {*change.after}):
+        return LedgerChange((setting,), change.number, change.time, voters)
+    advice = _START_OR_VOTE if added else ""
+    return LedgerChange((replace(setting, stages=("order",)),), change.number, change.time, voters, advice=advice)
 
 
 def _describe_open_votes(activity: ChainActivity, names: Mapping[str, str]) -> Iterator[LedgerChange]:

@@ -95,7 +95,8 @@ def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
     """Return the nodes whose pending transactions a failing link may be keeping out of blocks.
 
     All nodes must be running, and some must be missing a connection that they are configured to have. Once transactions
-    have been seen waiting, an empty block must have arrived meanwhile, because otherwise the next block is only late.
+    have been seen waiting in every cluster, an empty block must have arrived meanwhile. Otherwise, they have crossed
+    the links, and the next block is only late.
     """
     reports = list_peer_reports(states, "")
     if len(reports) < len(states) or not all(report.is_settled for report in reports):
@@ -103,7 +104,9 @@ def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
     if all(count_seen([report]) >= _count_configured(report.source, states) for report in reports):
         return []
     pending = [report for report in reports if report.figures.waiting and report.figures.peers]
-    return [source for source, figures in pending if not figures.waited or (figures.block_age or 0.0) <= figures.waited]
+    if group_by_cluster(pending).keys() == group_by_cluster(reports).keys():
+        pending = [report for report in pending if not 0 < report.figures.waited < (report.figures.block_age or 0.0)]
+    return [report.source for report in pending]
 
 
 def _count_configured(state: NodeState, states: Sequence[NodeState]) -> int:

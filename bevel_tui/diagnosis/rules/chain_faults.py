@@ -1,0 +1,181 @@
+"""Report what a chain's blocks and pools show: validators that miss their turns, and transactions that keep waiting."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from bevel_tui.diagnosis.configuration.chain_configuration import list_validator_changes, name_addresses
+from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
+from bevel_tui.diagnosis.health.chain_facts import describe_missed_turns, read_chain_facts
+from bevel_tui.diagnosis.health.chain_validators import Seat, ValidatorSet, find_activity, find_history
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.waiting_transactions import WaitingGroup
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
+from bevel_tui.diagnosis.rules.vote_commands import build_removal_vote
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
+from bevel_tui.records.findings import FindingDraft
+from bevel_tui.records.remedy import Basis, Remedy
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.records.text.enumerations import join_names
+
+TURNS = "LEDGER-TURNS"
+WAITING = "LEDGER-WAITING"
+CROWDED = "LEDGER-CROWDED"
+_MAX_EVIDENCE_LINES = 8
+_RESTRICT_SENDERS = (
+    "Gas is free, so anyone who reaches a node can do this. Restrict who may send: set `exposure.rpc: token` and "
+    "`platform.node_allowlist: true` in the preset, and deploy."
+)
+_REMEDIES = {
+    "price": (
+        "Gas should be free. Remove the minimum gas price or priority fee from the validators' options, or have the "
+        "clients pay it. To see what differs from the preset, run:",
+        "plan --diff",
+    ),
+    "too-large": (
+        "Restore the validators' target gas limit, or raise `platform.gas_limit`. The limit only changes by 1/1024 per "
+        "block, so meanwhile send the transactions again with less gas. To see what differs from the preset, run:",
+        "plan --diff",
+    ),
+    "unshared": (
+        "The validators reject the transactions, or never received them. Compare their pool options and account "
+        "allowlists with this node's. If they match, restart this node, so that it announces its pool again:",
+        "",
+    ),
+    "passed-over": (
+        "Check the validators' pool and block options, such as their time limit for selecting transactions. If only one "
+        "transaction is stuck, its sender can replace it with another that has the same nonce and a higher price. To see "
+        "whether a new transaction gets through, run:",
+        "check --transaction",
+    ),
+}
+
+
+@snapshot_rule
+def report_chain_faults(snapshot: Snapshot) -> Iterator[FindingDraft]:
+    """Report LEDGER-TURNS, LEDGER-CROWDED and LEDGER-WAITING, unless a run or a broken link explains them."""
+    for network in snapshot.networks:
+        health = evaluate_health(snapshot, network)
+        shape = read_shape(network.document)
+        if shape is None or health.is_changing or health.is_split:
+            continue
+        facts = read_chain_facts(snapshot, shape, health.nodes)
+        for seat in facts.validators.missing if facts.validators else ():
+            if facts.validators and not _is_explained(seat, health):
+                yield _report_turns(snapshot, network, shape, health, facts.validators, seat)
+        faults = [group for group in facts.waiting if group.is_fault]
+        if faults and not (health.is_consensus_down or health.stuck_pools):
+            yield _report_waiting(network, shape, health, max(faults, key=lambda group: group.is_outage))
+
+
+def _is_explained(seat: Seat, health: Health) -> bool:
+    """Return whether a validator's node, or its cluster, has a finding of its own."""
+    state = seat.state
+    if state is None or not state.node.managed:
+        return False
+    return not state.has_answered or any(
+        link.state is state and not link.host for link in health.broken_links if link.link != "requests"
+    )
+
+
+def _report_turns(
+    snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health, validators: ValidatorSet, seat: Seat
+) -> FindingDraft:
+    clause = describe_missed_turns(seat)
+    sentences = [f"{clause[0].upper()}{clause[1:]}.", _describe_margin(validators)]
+    evidence = [f"{seat.address} has missed its last {seat.missed} turns", *_describe_admission(health, seat)]
+    own = seat.state if seat.state is not None and seat.state.node.managed else None
+    if own is not None:
+        place = own
+        text = "Check the node's CPU, clock and log, and whether its genesis and options match the others'. To restart it, run:"
+        remedy = Remedy(text, kubectl(own.node.namespace, f"delete pod {own.pod}"))
+    else:
+        place = next((state for state in health.nodes if state.has_answered), health.nodes[0])
+        remedy = _advise_on_removal(snapshot, shape, validators, seat)
+    name = own.node.release if own else f"{network.name}/{seat.address}"
+    item = ClusterItem(place.cluster, "Ledger", place.node.namespace, name)
+    return item.report(TURNS, " ".join(sentences), remedy, evidence=evidence)
+
+
+def _describe_margin(validators: ValidatorSet) -> str:
+    voting = [seat for seat in validators.seats if not seat.is_missing]
+    sentence = f"A block needs {validators.needed} of {len(validators.seats)} validators, and {len(voting)} are voting"
+    clusters = [seat.state.cluster for seat in voting if seat.state is not None]
+    critical = sorted({name for name in clusters if len(voting) - clusters.count(name) < validators.needed})
+    if len(set(clusters)) < 2 or not critical or len(voting) < validators.needed:
+        return f"{sentence}."
+    return f"{sentence}, so the ledger would stop with the loss of cluster {join_names(critical, 'or')}."
+
+
+def _describe_admission(health: Health, seat: Seat) -> Iterator[str]:
+    names = name_addresses(answer for state in health.nodes for answer in state.answers)
+    for change in list_validator_changes(filter(None, map(find_activity, health.nodes))):
+        if seat.address in change.after and seat.address not in change.before:
+            voters = [names.get(vote.voter, vote.voter) for vote in change.votes]
+            origin = f"it has been a validator since block {change.number}"
+            yield f"{origin}, with the votes of {join_names(voters, most=4)}" if voters else origin
+            return
+
+
+def _advise_on_removal(snapshot: Snapshot, shape: LedgerShape, validators: ValidatorSet, seat: Seat) -> Remedy:
+    if seat.state is not None:
+        owners = sorted(
+            {one.state.node.organization for one in validators.seats if one.state and not one.state.node.managed}
+        )
+        return Remedy(f"Ask the operators of {join_names(owners, most=3)} to check their validators.")
+    command = build_removal_vote(snapshot, shape.network, validators, seat.address)
+    if command is None:
+        text = (
+            f"If no node has this address, more than half of the validators must vote to remove {seat.address}. Ask "
+            "their operators to do that, as described in docs/besu.md. Otherwise, ask its owner to start the node."
+        )
+        return Remedy(text)
+    text = (
+        "If a partner has this address, ask them to start their node. Otherwise, vote it out, which takes a few blocks:"
+    )
+    return Remedy(text, command, Basis.RELATED)
+
+
+def _report_waiting(network: NetworkFacts, shape: LedgerShape, health: Health, group: WaitingGroup) -> FindingDraft:
+    validators = [state for state in health.nodes if state.node.role == "validator" and state.has_answered]
+    place = (group.nodes if group.reason == "unshared" else validators or group.nodes or health.nodes)[0]
+    if group.reason == "crowded":
+        remedy = _advise_on_filler(network, shape, group)
+    else:
+        text, subcommand = _REMEDIES[group.reason]
+        remedy = Remedy(text, _choose_command(network, place, subcommand))
+    evidence = list(_list_evidence(health.nodes, group))[:_MAX_EVIDENCE_LINES]
+    item = ClusterItem(place.cluster, "Ledger", place.node.namespace, network.name)
+    cause = f"{group.clause[0].upper()}{group.clause[1:]}."
+    finding = item.report(CROWDED if group.reason == "crowded" else WAITING, cause, remedy, evidence=evidence)
+    return finding if group.is_outage else replace(finding, severity="warning")
+
+
+def _choose_command(network: NetworkFacts, place: NodeState, subcommand: str) -> ShellCommand:
+    if subcommand:
+        return bevel_tui_command(network.name, subcommand)
+    return kubectl(place.node.namespace, f"delete pod {place.pod}")
+
+
+def _advise_on_filler(network: NetworkFacts, shape: LedgerShape, group: WaitingGroup) -> Remedy:
+    sentences = [f"Stop the application that sends from {group.filler}."]
+    if not shape.network.platform.joins_chain:
+        senders = ",".join(sorted({entry.sender.sender for entry in group.entries})[:8]) or "ADDRESS,ADDRESS"
+        sentences.append(_RESTRICT_SENDERS)
+        sentences.append(
+            "The transactions that it has already sent stay in the pools. To let your own go first, also set "
+            f'`BESU_TX_POOL_PRIORITY_SENDERS: "{senders}"` in `pods.roles.validator.env`.'
+        )
+    sentences.append("Afterwards, send a test transaction:")
+    return Remedy(" ".join(sentences), bevel_tui_command(network.name, "check --transaction"), Basis.RELATED)
+
+
+def _list_evidence(states: Sequence[NodeState], group: WaitingGroup) -> Iterator[str]:
+    history = find_history(states)
+    for block in history.blocks[-2:] if history else ():
+        yield f"block {block.number}: {block.transactions} transactions, {block.gas_used:,} of {block.gas_limit:,} gas"
+    entries = sorted(group.entries, key=lambda entry: entry.sender.is_local)
+    for state, sender, seconds in {entry.sender.sender: entry for entry in entries}.values():
+        yield f"{sender.sender}: nonce {sender.nonce} has waited {seconds:.0f} s at {state.node}"
