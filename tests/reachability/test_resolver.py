@@ -11,8 +11,11 @@ import dns.rcode
 import pytest
 
 from bevel_tui.reachability.dns.answers import Answer, Server, Zone, merge_answers
+from bevel_tui.reachability.dns.checks import NameChecks
 from bevel_tui.reachability.dns.resolver import Resolver, system_servers
 from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.remedies import Remedies
+from bevel_tui.tasks import gather_or_stop
 
 pytestmark = pytest.mark.asyncio
 
@@ -234,3 +237,26 @@ async def test_choose_lists_each_resolver_once(monkeypatch):
     chosen = Resolver.choose(Dialer(), resolvers=("192.0.2.1", "192.0.2.2:5353"))
     assert [server.label for server in chosen.recursive] == ["192.0.2.1", "192.0.2.2:5353"]
     assert Resolver.choose(Dialer(), authority="127.0.0.1:5353").authorities == (Server("127.0.0.1", 5353),)
+
+
+async def test_the_checks_resolve_a_host_once_however_many_endpoints_it_has(name_server):
+    async with hierarchy(name_server) as (resolver, recursive, _, one, two):
+        for server in (one, two, recursive):
+            server.zone("example.test", "*.east 60 IN A 192.0.2.7\n")
+        remedies = Remedies("east.example.test", ("192.0.2.7",), 300, "edge/gate", None)
+        names = NameChecks("east.example.test", ("192.0.2.7",), resolver, remedies)
+        hosts = [f"node-{number}.east.example.test" for number in range(3)]
+        zones = await gather_or_stop(*map(names.zone_of, hosts * 2))
+        assert {zone.name for zone in zones} == {"example.test"}
+        for host in hosts:
+            assert (await names.check_gateway_address(host, await names.resolves(host))).status == "ok"
+        for server in (one, two, recursive):
+            assert sorted(kind for name, kind, *_ in server.asked if name == hosts[-1]) == ["A", "AAAA"]
+
+
+async def test_a_child_zone_on_its_parents_servers_is_found_after_the_parent(name_server):
+    async with hierarchy(name_server) as (resolver, _, _, one, two):
+        for server in (one, two):
+            server.zone("east.example.test", "* 60 IN A 192.0.2.7\n")
+        assert (await resolver.lookup("www.example.test")).zone.name == "example.test"
+        assert (await resolver.lookup("rpc.east.example.test")).zone.name == "east.example.test"

@@ -100,6 +100,8 @@ class Answer:
     extended: tuple[str, ...] = ()
     #: the zone that gave the negative answer, and its primary server
     soa: tuple[str, str] | None = None
+    #: the zone that contains the name, if the server named it because one of the two address families has no record
+    zone: str | None = None
 
     @property
     def cached_seconds(self) -> int | None:

@@ -5,13 +5,15 @@ This module sends the queries in the right order, and `zones` and `explain_wrong
 
 from __future__ import annotations
 
+import asyncio
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
 from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns import explain_wrong_answers, zones
-from bevel_tui.reachability.dns.answers import Answer, Lookup, Zone
+from bevel_tui.reachability.dns.answers import Answer, Lookup, Source, Zone
 from bevel_tui.reachability.dns.explain_wrong_answers import TargetMismatch
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns.resolver import Resolver
@@ -44,7 +46,10 @@ class NameChecks:
     others: Mapping[str, str] = field(default_factory=dict)
     #: the hosts that only resolve from inside the cluster
     only_inside: set[str] = field(default_factory=set)
+    #: lookups that one check hands to the first attempt of the next, so that a host is resolved only once
     _lookups: dict[str, Lookup] = field(default_factory=dict)
+    _sources: dict[str, Source] = field(default_factory=dict)
+    _source_locks: dict[str, asyncio.Lock] = field(default_factory=lambda: defaultdict(asyncio.Lock))
     _zones: dict[str, ZoneFacts] = field(default_factory=dict)
 
     async def zone_of(self, host: str) -> Zone | None:
@@ -59,9 +64,17 @@ class NameChecks:
             or self.resolver.is_in_hosts_file(host)
             or address_names.read_address(self.domain) is not None
         )
-        if is_fixed or (await self._look_up(host)).source in ("private-zone", "pods"):
+        if is_fixed or await self._find_source(host) in ("private-zone", "pods"):
             return None
         return await self.resolver.zone(host)
+
+    async def _find_source(self, host: str) -> Source:
+        async with self._source_locks[host]:  # a host has several endpoints, which are checked concurrently
+            if host not in self._sources:
+                lookup = await self._look_up(host)
+                self._lookups[host] = lookup
+                self._sources[host] = lookup.source
+        return self._sources[host]
 
     async def zone(self, host: str) -> CheckOutcome:
         """Check that the host's zone is delegated, served and correctly signed."""
@@ -72,19 +85,20 @@ class NameChecks:
             self._zones[zone.name] = facts
         if not verdict.passed:
             self.resolver.forget(host)  # clear the cache, so that the next attempt notices a fix
+            self._lookups.clear()
         return verdict
 
     async def resolves(self, host: str) -> CheckOutcome:
         """Check that the authoritative servers have a record for the host, and that the recursive resolvers agree with
         them.
         """
-        lookup = await self._look_up(host)
+        lookup = self._lookups.pop(host, None) or await self._look_up(host)
         evidence = [f"{answer.server.label}: {answer.words}{_format_ttl(answer.ttl)}" for answer in lookup.answers]
         phases = {"resolve": max((answer.took for answer in lookup.answers), default=0.0)}
         if lookup.outcome == "no-authority":
             evidence.append(f"authority: {lookup.zone.problem}")
         if lookup.outcome == "answer" and lookup.addresses:
-            self._lookups[host] = lookup  # saves a query on the first attempt of the next check
+            self._lookups[host] = lookup
             return await self._evaluate_resolved(host, lookup, evidence, phases)
         blocker = await self._find_blocking_name(host, lookup, evidence)
         fault = explain_wrong_answers.missing_address_fault(host, lookup, self._serials(lookup), blocker, self.remedies)

@@ -314,6 +314,8 @@ def _read_chain(base: Answer, message: dns.message.Message, chained: dns.message
         addresses = tuple(sorted(str(item) for item in chained.answer))
         return replace(base, addresses=addresses, chain=chain, ttl=chained.minimum_ttl)
     base = replace(base, soa=_find_soa(message.authority))
+    if base.soa and base.authoritative and not chain:
+        base = replace(base, zone=base.soa[0])
     negative = chained.minimum_ttl if base.soa else None
     if message.rcode() == dns.rcode.NXDOMAIN:
         return replace(base, outcome="nxdomain", chain=chain, negative_ttl=negative)
@@ -344,10 +346,11 @@ def _find_alias_loop(message: dns.message.Message) -> tuple[str, ...]:
 def _combine_answers(ipv4: Answer, ipv6: Answer) -> Answer:
     """Combine the IPv4 and IPv6 answers, preferring addresses, then an alias, then the more severe failure."""
     addresses = (*ipv4.addresses, *ipv6.addresses)
+    zone = ipv4.zone or ipv6.zone
     best_answers = [answer for answer in (ipv4, ipv6) if answer.addresses] or [a for a in (ipv4, ipv6) if a.chain]
     if best_answers:
         ttls = [answer.ttl for answer in best_answers if answer.ttl is not None]
         outcome: Outcome = "answer" if addresses else best_answers[0].outcome
-        return replace(best_answers[0], outcome=outcome, addresses=addresses, ttl=min(ttls, default=None))
+        return replace(best_answers[0], outcome=outcome, addresses=addresses, ttl=min(ttls, default=None), zone=zone)
     order: tuple[Outcome, ...] = ("servfail", "timeout", "refused", "invalid", "referral", "nxdomain", "nodata")
     return min((ipv4, ipv6), key=lambda answer: order.index(answer.outcome))

@@ -175,10 +175,9 @@ class Resolver:
 
     async def _look_up_publicly(self, name: str, depth: int) -> Lookup:
         """Query all authoritative servers concurrently, and follow any CNAME that points outside the zone."""
-        zone = await self.zone(name)
+        zone, answers = await self._ask_authorities(name)
         if not zone.servers:
             return Lookup(name, zone, (), "no-authority")
-        answers = await self._ask_all(zone.servers, name)
         if any(answer.outcome == "referral" for answer in answers) and not self.authorities:
             # The zone was delegated after it was discovered, or a server is lame, so discover it again.
             self.forget(name)
@@ -189,6 +188,33 @@ class Resolver:
         if lookup.outcome == "answer" and not lookup.addresses and lookup.chain:
             return await self._follow_alias(lookup, depth)
         return lookup
+
+    async def _ask_authorities(self, name: str) -> tuple[Zone, tuple[Answer, ...]]:
+        """Return a name's zone and the answers of its servers.
+
+        Most names are in a zone that is already known, and its servers usually say so in their answers. The
+        delegations are only followed if they do not.
+        """
+        if self.authorities:
+            return Zone(None, self.authorities), await self._ask_all(self.authorities, name)
+        likely_zone = await self._guess_zone(name)
+        answers = await self._ask_all(likely_zone.servers, name)
+        if not answers:
+            return likely_zone, answers
+        if {answer.zone for answer in answers} == {likely_zone.name}:
+            self._zones[name] = likely_zone
+        zone = await self.zone(name)
+        if zone.servers != likely_zone.servers:
+            answers = await self._ask_all(zone.servers, name)
+        return zone, answers
+
+    async def _guess_zone(self, name: str) -> Zone:
+        """Return the nearest cached zone above a name. If there is none, find the name's zone."""
+        zone = self._zones.get(name) or self._find_nearest_cached_zone(name)
+        if zone is not None:
+            return zone
+        async with self._first:  # the names that wait here can usually use the zone of the first one
+            return self._find_nearest_cached_zone(name) or await self._remember_zone(name)
 
     async def _follow_alias(self, alias: Lookup, depth: int) -> Lookup:
         if depth >= _CHAIN:
@@ -246,9 +272,11 @@ class Resolver:
             return known_zone
         if self._find_nearest_cached_zone(name) is None:
             async with self._first:
-                zone = await self._find_zone(name)
-        else:
-            zone = await self._find_zone(name)
+                return await self._remember_zone(name)
+        return await self._remember_zone(name)
+
+    async def _remember_zone(self, name: str) -> Zone:
+        zone = await self._find_zone(name)
         if zone.servers:
             self._zones[name] = zone
             if zone.name:
