@@ -11,7 +11,7 @@ charts and the ledgers.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache, cached_property
 from typing import TYPE_CHECKING, Any
@@ -57,6 +57,8 @@ class Entry:
     also: str = ""
     over: str = ""
     times: int = 1
+    #: for logs of running containers: lowercase strings, one of which is part of every line that `match` or `over` finds
+    keywords: Sequence[str] = ()
     #: for logs of running containers: what the line implies. The finding is dropped if a measurement contradicts it
     claim: LogClaim | None = None
     #: whether the problem is reported once per namespace instead of once per pod
@@ -81,6 +83,10 @@ class Entry:
             if match:
                 return match
         return None
+
+    def has_keyword(self, folded_text: str) -> bool:
+        """Return whether a case-folded text is worth searching. Every text is if the entry has no keywords."""
+        return not self.keywords or any(keyword in folded_text for keyword in self.keywords)
 
     def has_context(self, lines: Iterable[str]) -> bool:
         """Return whether any log line matches the entry's `also` pattern, or True if the entry has no such pattern."""

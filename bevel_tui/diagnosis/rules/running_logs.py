@@ -8,7 +8,6 @@ problem is ignored if a later line shows that it has been resolved.
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Iterable, Iterator, Sequence
-from itertools import product
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate
@@ -77,7 +76,7 @@ def select_known_lines(lines: Iterable[str], limit: int = 20) -> tuple[str, ...]
     chain's progress.
     """
     lines = tuple(map(shorten_line, lines))
-    progress = [line for line in lines if _FINAL.search(line)]
+    progress = [line for line in lines if "best: #" in line and _FINAL.search(line)]
     return (*dict.fromkeys(progress[:1] + progress[-1:]), *_select_matching_lines(lines)[-limit:])
 
 
@@ -86,17 +85,31 @@ def _select_matching_lines(lines: Sequence[str]) -> list[str]:
 
     Keeping every success message would crowd out the problems.
     """
-    shapes = [_VARYING.sub("", line) for line in lines]
+    numbers: set[int] = set()
+    folded_log = "\n".join(lines).casefold()
+    for entry in load_table("running_logs"):
+        # looking for a string is a hundred times faster than a search that ignores case, and healthy logs end here
+        if entry.has_keyword(folded_log):
+            numbers.update(_find_line_numbers(entry, lines))
+    return [lines[number] for number in sorted(numbers)]
+
+
+def _find_line_numbers(entry: Entry, lines: Sequence[str]) -> Iterator[int]:
+    """Yield the numbers of the lines that match an entry, and of the last line that ends its problem."""
+    numbers_by_shape: dict[str, list[int]] = {}
+    for number, line in enumerate(lines):
+        if entry.has_keyword(line.casefold()):
+            numbers_by_shape.setdefault(_VARYING.sub("", line), []).append(number)
+    ends = []
     # a busy node repeats the same few messages, so search only the last occurrence of each
-    last_numbers = sorted({shape: number for number, shape in enumerate(shapes)}.values())
-    known_shapes = set()
-    last_ends = {}
-    for number, entry in product(last_numbers, load_table("running_logs")):
-        if entry.search(lines[number]):
-            known_shapes.add(shapes[number])
-        if entry.is_ended_by(lines[number]):
-            last_ends[entry.id] = number
-    return [line for number, line in enumerate(lines) if number in last_ends.values() or shapes[number] in known_shapes]
+    for numbers in numbers_by_shape.values():
+        last_line = lines[numbers[-1]]
+        if entry.search(last_line):
+            yield from numbers
+        if entry.is_ended_by(last_line):
+            ends.append(numbers[-1])
+    if ends:
+        yield max(ends)
 
 
 class _KnownLine(NamedTuple):
@@ -254,7 +267,10 @@ def _find_known_line(lines: tuple[str, ...]) -> _KnownLine | None:
     line = _find_unfinalized_line(lines)
     if line:
         return _KnownLine(load_table("finality")[0], line, lines)
+    folded_log = "\n".join(lines).casefold()
     for log_pattern in load_table("running_logs") if lines else ():
+        if not log_pattern.has_keyword(folded_log):
+            continue
         line_numbers = [number for number, line in enumerate(lines) if log_pattern.search(line)]
         over = [number for number, line in enumerate(lines) if log_pattern.is_ended_by(line)]
         if len(line_numbers) >= log_pattern.times and line_numbers[-1] > max(over, default=-1):
