@@ -50,6 +50,8 @@ if TYPE_CHECKING:
 _NODE_QUERY_INTERVAL = 10.0
 #: while the network is healthy, run cross-organization reads only every Nth round, because the nodes log them
 _RELAY_ROUNDS = 5
+#: seconds that the checks get beyond one timeout, or after the nodes' responses, if these already explain an outage
+_SPARE_SECONDS = 2.0
 
 
 def read_ledger_figures(
@@ -208,33 +210,28 @@ async def open_own_clusters(watching: CheckedClusters, network: Network) -> dict
 async def examine_once(watching: CheckedClusters, network: Network) -> bool:
     """Query the nodes and run the checks once, and return whether the network is healthy.
 
-    The checks do not wait for a new block if the nodes' responses make that unnecessary. The queries and checks run
-    concurrently, so that a hung process costs only one timeout.
+    The queries and checks run concurrently, so that a hung process costs only one timeout. The checks only wait for a
+    new block if the nodes' responses leave that necessary.
     """
+    loop = asyncio.get_running_loop()
+    first_deadline = loop.time() + network.probe.timeout + _SPARE_SECONDS
     checks = NetworkChecks(watching, network, defers_traces=True)
-    async with contextlib.AsyncExitStack() as stack:
+    needs_block_wait: asyncio.Future[bool] = loop.create_future()
 
-        async def start_checks(*, is_quick: bool) -> tuple[asyncio.Future[None], float]:
-            """Return the task, and a deadline that leaves one of its requests enough time to time out."""
-            (task,) = await stack.enter_async_context(run_tasks(checks.run(is_quick=is_quick)))
-            return task, asyncio.get_running_loop().time() + network.probe.timeout + 2.0
-
-        (query_task,) = await stack.enter_async_context(run_tasks(query_nodes_once(watching, network.name)))
-        await asyncio.wait([query_task], timeout=1.0)
-        is_quick = query_task.done() and _can_skip_block_wait(query_task.result())
-        check_task, deadline = await start_checks(is_quick=is_quick)
-        health = await query_task
-        # the responses came late, but restarting the checks still avoids waiting for a block
-        if _can_skip_block_wait(health) and not is_quick and check_task.cancel():
-            await asyncio.wait([check_task])
-            check_task, deadline = await start_checks(is_quick=True)
-        are_requests_succeeding = await _recount_requests(watching, network.name, health)
+    async def finish_checks(health: Health) -> None:
         # limit the wait, because the checks would be waiting for blocks that cannot arrive or for a dead machine
         is_explained = health.stopped or health.is_split or any(state.state == "down" for state in health.nodes)
+        deadline = max(first_deadline, loop.time() + _SPARE_SECONDS)
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout_at(deadline if is_explained else None):
                 await check_task
-    await checks.trace_failures()
+        await checks.trace_failures()
+
+    async with run_tasks(checks.run(needs_block_wait)) as (check_task,):
+        health = await query_nodes_once(watching, network.name)
+        needs_block_wait.set_result(not _can_skip_block_wait(health))
+        recounting = _recount_requests(watching, network.name, health)
+        are_requests_succeeding, _ = await gather_or_stop(recounting, finish_checks(health))
     has_failed_check = any(result.status == "failed" for result in watching.now().checks)
     return _has_current_nodes(health) and are_requests_succeeding and not has_failed_check
 
@@ -244,19 +241,14 @@ def _is_missing(state: NodeState) -> bool:
 
 
 def _can_skip_block_wait(health: Health) -> bool:
-    """Return whether the nodes' responses already show what waiting for a new block would reveal.
-
-    Return False if a node is hung. Skipping the wait can require restarting the checks, and they would have to wait for
-    that node to time out again.
-    """
-    has_hung_node = any(state.unresponsive_processes or state.is_unreachable for state in health.nodes)
+    """Return whether the nodes' responses already show what waiting for a new block would reveal."""
     # without some of its voters, a chain that works can still take many seconds for its next block
     is_short_of_voters = health.answer == "yes" and any(
         one.node.role in VOTER_ROLES and _is_missing(one) for one in health.nodes
     )
     has_figures = any(state.figures for state in health.nodes)
     is_explained = bool(health.failed_nodes or health.is_split or (is_short_of_voters and has_figures))
-    return _has_current_nodes(health) or (is_explained and not has_hung_node)
+    return _has_current_nodes(health) or is_explained
 
 
 def _has_current_nodes(health: Health) -> bool:
@@ -270,7 +262,7 @@ def _has_current_nodes(health: Health) -> bool:
 
 async def probe_once(watching: CheckedClusters, network: Network) -> None:
     """Run all checks once on a network's managed clusters, and trace their failures."""
-    await NetworkChecks(watching, network, defers_traces=False).run(is_quick=False)
+    await NetworkChecks(watching, network, defers_traces=False).run()
 
 
 class NetworkChecks:
@@ -287,10 +279,10 @@ class NetworkChecks:
         #: by cluster: a function that traces its failed checks and stores the results
         self._traces: dict[str, Callable[[], Awaitable[None]]] = {}
 
-    async def run(self, *, is_quick: bool) -> None:
+    async def run(self, needs_block_wait: asyncio.Future[bool] | None = None) -> None:
         """Check every cluster that responds, then add a summary of whether the ledger works.
 
-        With `is_quick`, the checks rely on the nodes' responses instead of waiting for new blocks.
+        With `needs_block_wait`, the checks that wait for new blocks come last, and only run if its result is true.
         """
         watching = self._watching
         network = self._network
@@ -302,7 +294,7 @@ class NetworkChecks:
         rounds = CheckRounds((), platform(network.platform.type).checks().common)
         began = watching.checks.begin()
         steps = [step for step in plan.steps if isinstance(step, CheckStep) and step.managed]
-        await gather_or_stop(*(self._check_cluster(plan, step, reach, rounds, is_quick=is_quick) for step in steps))
+        await gather_or_stop(*(self._check_cluster(plan, step, reach, rounds, needs_block_wait) for step in steps))
         if rounds.endpoints:
             self._store("", began, _summarize(network.name, reach, rounds))
 
@@ -311,7 +303,12 @@ class NetworkChecks:
         await gather_or_stop(*(trace() for trace in self._traces.values()))
 
     async def _check_cluster(
-        self, plan: Plan, step: CheckStep, reach: LiveReachability, rounds: CheckRounds, *, is_quick: bool
+        self,
+        plan: Plan,
+        step: CheckStep,
+        reach: LiveReachability,
+        rounds: CheckRounds,
+        needs_block_wait: asyncio.Future[bool] | None,
     ) -> None:
         feed = self._watching.cluster_of(self._network.name, step.cluster)
         if feed is None or feed.client is None:
@@ -319,6 +316,11 @@ class NetworkChecks:
         results: dict[tuple[str, str], CheckResult] = {}
         began = self._watching.checks.begin()
         gateway = find_gateway_step(plan, step.cluster)
+
+        async def check(checked_step: CheckStep, *, is_settled: bool) -> None:
+            async for result in reach.check(access, checked_step, gateway, 0.0, settled=is_settled, should_trace=False):
+                results[result.id, result.target] = result
+                rounds.answered(result)
 
         async def trace() -> None:
             failures = _select_unexplained(self._watching, self._network.name, results.values())
@@ -334,11 +336,10 @@ class NetworkChecks:
             located_step = replace(step, endpoints=await locate_endpoints(step.endpoints, feed.client, plan))
             access = await _open_access(feed, step.cluster)
             self._traces[step.cluster] = trace
-            async for result in reach.check(
-                access, located_step, gateway, 0.0, settled=not is_quick, should_trace=False
-            ):
-                results[result.id, result.target] = result
-                rounds.answered(result)
+            await check(located_step, is_settled=needs_block_wait is None)
+            waiting_endpoints = _select_waiting_endpoints(self._network, located_step, results.values())
+            if needs_block_wait is not None and waiting_endpoints and await asyncio.shield(needs_block_wait):
+                await check(replace(step, endpoints=waiting_endpoints), is_settled=True)
             rounds.endpoints[step.cluster] = located_step.endpoints
             if not self._defers_traces:
                 await trace()
@@ -352,6 +353,20 @@ class NetworkChecks:
         name = self._network.name
         self._watching.checks.put(name, cluster, began, _rename_clusters(results, self._watching.names(name)))
         self._watching.touch()
+
+
+def _select_waiting_endpoints(
+    network: Network, step: CheckStep, results: Iterable[CheckResult]
+) -> tuple[Endpoint, ...]:
+    """Return the endpoints that have responded, and whose full checks wait for new blocks."""
+    checks = platform(network.platform.type).checks()
+    probes = set(checks.preliminary_probes)
+    first_queries = checks.nodes(network, False, False)
+    all_queries = checks.nodes(network, True, False)
+    if all_queries.asks.keys() != first_queries.asks.keys():
+        probes.add(all_queries.probe)
+    responding = {one.target for one in results if one.id == "protocol" and one.status in {"ok", "warning"}}
+    return tuple(endpoint for endpoint in step.endpoints if endpoint.probe in probes and endpoint.url in responding)
 
 
 def _select_unexplained(watching: CheckedClusters, network: str, results: Iterable[CheckResult]) -> list[CheckResult]:

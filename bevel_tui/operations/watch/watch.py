@@ -727,8 +727,7 @@ async def _show_partial_snapshots(watching: Watching, show: Callable[[Snapshot],
 
 async def complete_snapshot(watching: Watching) -> Snapshot:
     """Read the logs and other evidence for the current problems, then return the watch's snapshot."""
-    for feed in watching.feeds.values():
-        await feed.wait_for_details(5.0)
+    await gather_or_stop(*(feed.wait_for_details(5.0) for feed in watching.feeds.values()))
     await watching.investigate(5.0)
     return watching.now()
 

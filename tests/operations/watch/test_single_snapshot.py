@@ -76,36 +76,39 @@ async def test_objects_are_listed_again_after_a_failed_check(
     assert (snapshot.clusters[0].find("ConfigMap", SPACE, "late") is None) == is_well
 
 
-async def test_late_answers_of_healthy_nodes_end_the_wait_for_blocks(monkeypatch: pytest.MonkeyPatch) -> None:
-    rounds, is_waiting = [], asyncio.Event()
+def examine(monkeypatch: pytest.MonkeyPatch, health: Any, query_seconds: float) -> tuple[list[bool], float]:
+    """Run `examine_once` with checks that take one timeout. Return whether each run waited for blocks, and the time."""
+    block_waits = []
 
     async def query_nodes(*_: object) -> Any:
-        await is_waiting.wait()
-        return Health("yes")
+        await asyncio.sleep(query_seconds)
+        return health
 
-    async def probe(*_: object, is_quick: bool) -> None:
-        rounds.append(is_quick)
-        is_waiting.set()
-        await asyncio.sleep(0 if is_quick else 60)
+    async def run_checks(_: object, needs_block_wait: asyncio.Future[bool]) -> None:
+        await asyncio.sleep(NETWORK.probe.timeout)
+        block_waits.append(await needs_block_wait)
+
+    async def measure() -> float:
+        began = asyncio.get_running_loop().time()
+        await checks.examine_once(SimpleNamespace(now=lambda: SimpleNamespace(checks=())), NETWORK)
+        return asyncio.get_running_loop().time() - began
 
     monkeypatch.setattr(checks, "query_nodes_once", query_nodes)
-    monkeypatch.setattr(checks.NetworkChecks, "run", probe)
-    assert await checks.examine_once(SimpleNamespace(now=lambda: SimpleNamespace(checks=())), NETWORK)
-    assert rounds == [False, True]
+    monkeypatch.setattr(checks.NetworkChecks, "run", run_checks)
+    return block_waits, play(measure())
 
 
-def test_restarted_checks_get_enough_time_for_a_request_to_time_out(monkeypatch: pytest.MonkeyPatch) -> None:
-    finished = []
+def test_checks_run_once_while_healthy_nodes_respond_slowly(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert examine(monkeypatch, Health("yes"), 3.0) == ([False], pytest.approx(NETWORK.probe.timeout, abs=0.1))
 
-    async def query_nodes(*_: object) -> Any:
-        await asyncio.sleep(NETWORK.probe.timeout)
-        return SimpleNamespace(answer="no", nodes=(), failed_nodes=(), stopped=(), is_split=True)
 
-    async def probe(*_: object, is_quick: bool) -> None:
-        await asyncio.sleep(NETWORK.probe.timeout)
-        finished.append(is_quick)
+def test_checks_wait_for_blocks_if_the_nodes_cannot_be_queried(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert examine(monkeypatch, Health("unknown"), 0.0)[0] == [True]
 
-    monkeypatch.setattr(checks, "query_nodes_once", query_nodes)
-    monkeypatch.setattr(checks.NetworkChecks, "run", probe)
-    play(checks.examine_once(SimpleNamespace(now=lambda: SimpleNamespace(checks=())), NETWORK))
-    assert finished == [True]
+
+def test_timeouts_of_queries_and_checks_do_not_add_up(monkeypatch: pytest.MonkeyPatch) -> None:
+    health = SimpleNamespace(answer="no", nodes=(), failed_nodes=(), stopped=(), is_split=True)
+    assert examine(monkeypatch, health, NETWORK.probe.timeout) == (
+        [False],
+        pytest.approx(NETWORK.probe.timeout, abs=0.1),
+    )
