@@ -17,6 +17,20 @@ Second = TypeVar("Second")
 Third = TypeVar("Third")
 
 
+def run_blocking(work: Awaitable[Result]) -> Result:
+    """Run `work` like `asyncio.run`, for a large result.
+
+    When `asyncio.run` restores the SIGINT handler, Python 3.11 formats the main task, including its result.
+    """
+    results: list[Result] = []
+
+    async def keep_result() -> None:
+        results.append(await work)
+
+    asyncio.run(keep_result())
+    return results[0]
+
+
 async def gather_outcomes(parts: Iterable[Awaitable[Result]]) -> list[Result | BaseException]:
     """Run the awaitables concurrently, and return the result or exception of each."""
     return await asyncio.gather(*parts, return_exceptions=True)

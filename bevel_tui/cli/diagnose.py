@@ -15,6 +15,7 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.text.shell import quoted
+from bevel_tui.tasks import run_blocking
 
 if TYPE_CHECKING:
     from bevel_tui.records.findings import Diagnosis
@@ -101,7 +102,7 @@ def get_snapshot(
     if file is not None:
         return api.load_snapshot(file), None
     with open_preview() as show:
-        snapshot = asyncio.run(
+        snapshot = run_blocking(
             api.snapshot(
                 networks, contexts, kubeconfig=kubeconfig, probe=probe, namespaces=namespaces, on_progress=show
             )

@@ -28,6 +28,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.spelling_suggestions import find_nearest
+from bevel_tui.tasks import run_blocking
 
 #: Matches the ``CLUSTER=`` prefix of ``--context CLUSTER=CONTEXT``.
 _CLUSTER = re.compile(r"^[a-z0-9-]+=")
@@ -104,7 +105,7 @@ def _search(
 ) -> NetworkSearch:
     assigned = [strip_cluster(context) for context in contexts if assigns_all or _CLUSTER.match(context)]
     context_names = [strip_cluster(context) for context in contexts]
-    return asyncio.run(find_networks(name, context_names, kubeconfig, assigned, is_quick=is_quick))
+    return run_blocking(find_networks(name, context_names, kubeconfig, assigned, is_quick=is_quick))
 
 
 def refuse_unknown_name(name: str, contexts: Sequence[str], kubeconfig: str | None) -> None:
