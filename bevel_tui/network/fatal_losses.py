@@ -70,6 +70,12 @@ def list_fatal_losses(services: Sequence[Service], hosts: Mapping[LedgerNode, Co
     return losses
 
 
+def list_critical_clusters(service: Service, remaining: Collection[LedgerNode]) -> list[str]:
+    """Return the clusters whose loss would stop a running service that has only the `remaining` nodes."""
+    hosts = {node: [Host(node.cluster, "")] if node.organization else [] for node in remaining}
+    return [loss.host.cluster for loss in list_fatal_losses([service], hosts)]
+
+
 def find_critical_clusters(network: Network) -> dict[str, list[Service]]:
     """Return the consensus and endorsement services that the loss of each cluster would stop, if there are any.
 

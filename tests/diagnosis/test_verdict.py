@@ -127,7 +127,7 @@ def fail_check(network, check_id, organization):
 
 
 @pytest.mark.parametrize(
-    ("node", "answer"), [("carrier/cc-assets", "no"), ("maker/orderer1", "yes"), ("carrier/peer0", "no")]
+    ("node", "answer"), [("carrier/cc-assets", "no"), ("maker/orderer2", "yes"), ("carrier/peer0", "no")]
 )
 def test_a_silent_program_is_the_one_root_cause(node, answer):
     snapshot = take(describe(*TWO), HEALTHY, hung=[node])
@@ -305,7 +305,7 @@ def test_a_broken_way_stops_the_senders_that_need_it(check_id):
 def test_a_missing_right_for_the_relay_raises_a_doubt():
     snapshot = relay(take(describe(*TWO), HEALTHY), ("carrier/peer0", "maker", "unasked"))
     (line,) = list_ledger_lines(snapshot)
-    assert line.status == "warning" and "no right" in line.summary
+    assert line.status == "warning" and "no right" in line.facts["untested"]
 
 
 def test_a_wrong_name_on_the_path_precedes_other_names():

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.failed_relays import add_relay_links, find_unreached
-from bevel_tui.diagnosis.health.gather_evidence import gather_evidence
+from bevel_tui.diagnosis.health.gather_evidence import gather_evidence, list_untested
+from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.judge.ledger import judge_ledger
 from bevel_tui.diagnosis.health.lost_clusters import name_lost_cluster
-from bevel_tui.diagnosis.health.model import YES, Health, Partners
+from bevel_tui.diagnosis.health.model import YES, Health, Participation, Partners, Verdict
 from bevel_tui.diagnosis.health.observations import list_observations
 from bevel_tui.diagnosis.health.packet_loss import find_packet_losses, is_only_lossy
 from bevel_tui.diagnosis.health.partitions import add_cuts
@@ -23,6 +25,7 @@ from bevel_tui.diagnosis.health.stalls import (
 from bevel_tui.diagnosis.health.summary import describe_restriction, list_tolerated_nodes, summarize_verdict
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, list_node_states, read_shape
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.reachability.trace.elimination import eliminate
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -92,29 +95,46 @@ def _select_network(snapshot: Snapshot, network: NetworkFacts) -> Snapshot:
     return replace(snapshot, checks=own, answers=tuple(one for one in snapshot.answers if one.network == network.name))
 
 
-def _evaluate_network(snapshot: Snapshot, network: NetworkFacts, previous: Health | None) -> Health:
-    shape = read_shape(network.document)
-    states = tuple(list_node_states(snapshot, network))
-    if shape is None or not states:
-        return Health("unknown", "the snapshot has no information about the nodes")
+def judge_snapshot(
+    snapshot: Snapshot,
+    network: NetworkFacts,
+    shape: LedgerShape,
+    previous: Verdict | None = None,
+    testimony: Mapping[LedgerNode, Participation] | None = None,
+) -> Health:
+    """Return the health of the nodes in `shape`, regardless of whether the network is stopped or being changed.
+
+    `testimony` is what the caller knows about single nodes beyond the snapshot.
+    """
+    states = tuple(list_node_states(snapshot, network, shape))
     readings = (figures for state in states for figures in state.figures)
     channels = evaluate_channels(readings, shape.metrics.longest_pause if shape.metrics else 0.0)
-    base = Health("yes", "", states, channels=channels, is_joined=shape.network.platform.joins_chain)
-    health, unreached = _examine_paths(snapshot, network, shape, base)
+    health = Health("yes", "", states, channels=channels, is_joined=shape.network.platform.joins_chain)
+    health, unreached = _examine_paths(snapshot, network, shape, health)
     evidence = gather_evidence(snapshot, network, shape, health, unreached)
-    verdict = judge_ledger(evidence, previous.verdict if previous else None)
-    is_changing = is_run_active(snapshot, network.name)
-    if is_stopped(snapshot, network):
-        return replace(base, answer="no", reason="the network is stopped (its data is retained)")
-    if not is_changing and {state.state for state in states if state.node.managed} == {"absent"}:
-        return replace(base, answer="no", reason="no nodes are installed")
-    health = summarize_verdict(replace(health, verdict=verdict), evidence)
-    health = add_relay_links(_explain_stall(snapshot, shape, health), unreached)
+    evidence = replace(evidence, testimony={**(testimony or {}), **evidence.testimony})
+    health = replace(health, verdict=judge_ledger(evidence, previous), untested=tuple(list_untested(states)))
+    health = _explain_stall(snapshot, shape, summarize_verdict(health, evidence))
+    health = add_relay_links(health, unreached)
     health = replace(health, tolerated=tuple(list_tolerated_nodes(health, evidence)))
-    health = _apply_checks(snapshot, network, shape, health)
-    if is_changing and _may_be_caused_by_run(health, previous):
-        reason = "a bevel-tui run is changing the network"
-        return replace(base, answer="unknown", reason=reason, is_changing=True, verdict=verdict)
+    return _apply_checks(snapshot, network, evidence, health)
+
+
+def _evaluate_network(snapshot: Snapshot, network: NetworkFacts, previous: Health | None) -> Health:
+    shape = read_shape(network.document)
+    if shape is None or not shape.nodes:
+        return Health("unknown", "the snapshot has no information about the nodes")
+    health = judge_snapshot(snapshot, network, shape, previous.verdict if previous else None)
+    joins_chain = shape.network.platform.joins_chain
+    without_faults = Health("no", "", health.nodes, channels=health.channels, is_joined=joins_chain)
+    if is_stopped(snapshot, network):
+        return replace(without_faults, reason="the network is stopped (its data is retained)")
+    if is_run_active(snapshot, network.name):
+        if _may_be_caused_by_run(health, previous):
+            reason = "a bevel-tui run is changing the network"
+            return replace(without_faults, answer="unknown", reason=reason, is_changing=True, verdict=health.verdict)
+    elif {state.state for state in health.nodes if state.node.managed} == {"absent"}:
+        return replace(without_faults, reason="no nodes are installed")
     return name_lost_cluster(snapshot, shape, _note_unqueried_nodes(health))
 
 
@@ -167,24 +187,28 @@ def _note_unqueried_nodes(health: Health) -> Health:
     return health
 
 
-def _apply_checks(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> Health:
+def _apply_checks(snapshot: Snapshot, network: NetworkFacts, evidence: Evidence, health: Health) -> Health:
     """Adjust the health to the results of the ledger checks.
 
-    A test transaction is the strongest evidence. On platforms whose nodes cannot be queried, a failed ledger check
-    turns "yes" into "unknown".
+    A test transaction is the strongest evidence, but its success does not excuse other transactions that keep waiting.
+    On platforms whose nodes cannot be queried, a failed ledger check turns "yes" into "unknown".
     """
-    sent = {check.status: check for check in snapshot.checks if check.id == TRANSACTION}
+    sent = [check for check in snapshot.checks if check.id == TRANSACTION and check.status in ("ok", "failed")]
+    # The check also fails if the ledger has committed the transaction, but some node has not received it.
+    is_refused = any(check.status == "failed" and check.facts.get("committed") != "yes" for check in sent)
     if health.answer == "no":
-        return replace(health, reason=f"{health.reason}; the test transaction failed") if "failed" in sent else health
-    if sent.keys() & {"ok", "failed"}:
-        health = replace(health, is_joined=False)
-    if "failed" in sent:
-        return replace(health, answer="no", reason=f"the test transaction failed: {sent['failed'].summary}")
-    if "ok" in sent:
-        organizations = {name: one if one.answer == "no" else YES for name, one in health.organizations.items()}
-        proved = replace(health, answer="yes", organizations=organizations)
+        return replace(health, reason=f"{health.reason}; the test transaction failed") if is_refused else health
+    if is_refused:
+        return replace(health, answer="no", reason="the test transaction failed", is_joined=False)
+    if sent:
+        hindered = {obstacle.organization for obstacle in evidence.obstacles}
+        organizations = dict(health.organizations)
+        for name, verdict in health.organizations.items():
+            if verdict.answer == "unknown" and hindered.isdisjoint({"", name}):
+                organizations[name] = YES
+        proved = replace(health, answer="yes", organizations=organizations, is_joined=False)
         return replace(proved, reason=describe_restriction(proved))
     has_failed = any((c.id, c.target, c.status) == (WORKS, network.name, "failed") for c in snapshot.checks)
-    if shape.metrics is None and has_failed and health.answer == "yes":
+    if evidence.metrics is None and has_failed and health.answer == "yes":
         return replace(health, answer="unknown", reason="enough nodes are ready, but a ledger check failed")
     return health

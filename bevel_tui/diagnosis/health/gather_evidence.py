@@ -2,30 +2,40 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.configuration.readings import list_blocking_settings
 from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
 from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
 from bevel_tui.diagnosis.health.judge.evidence import Evidence, Obstacle
+from bevel_tui.diagnosis.health.lost_clusters import list_failing_clusters
 from bevel_tui.diagnosis.health.model import Direction, Health, Partners
 from bevel_tui.diagnosis.health.partitions import describe_dns_failures, describe_split
 from bevel_tui.diagnosis.health.paths import list_ledger_failures
 from bevel_tui.diagnosis.health.stalls import describe_stuck_pools
-from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape
+from bevel_tui.diagnosis.object_fields import quote
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.diagnosis.relations.new_members import list_never_joined
+from bevel_tui.network.services import list_services
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.records.text.enumerations import join_names
 
 
 def gather_evidence(
     snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health, unreached: frozenset[Partners]
 ) -> Evidence:
     """Return the evidence about one network. `health` must already contain the nodes, links, cuts and stuck pools."""
+    never_joined = list_never_joined(snapshot, network, health.nodes)
     evidence = Evidence(
-        shape.services,
+        _list_services(shape, never_joined),
         health.nodes,
         shape.metrics,
         snapshot.taken,
         voters=network.voters,
+        never_joined=never_joined,
+        lost_clusters=frozenset(list_failing_clusters(snapshot, shape, health)),
         links=health.broken_links,
         cuts=health.cuts,
         cut_reasons=_describe_cuts(health),
@@ -34,7 +44,24 @@ def gather_evidence(
         probes=_read_probes(snapshot),
         joins_chain=shape.network.platform.joins_chain,
     )
-    return replace(evidence, obstacles=tuple(_list_obstacles(snapshot, health, evidence)))
+    return replace(evidence, obstacles=tuple(_list_obstacles(snapshot, network, health, evidence)))
+
+
+def list_untested(states: Sequence[NodeState]) -> Iterator[str]:
+    """Yield a clause for each kind of test that could not be made, with the first reason."""
+    reads = [read for state in states for read in state.relayed if read.state == "unasked"]
+    if reads:
+        senders = join_names(list(dict.fromkeys(read.organization for read in reads)), most=3)
+        yield f"connections from {senders} to other organizations were not tested ({quote(reads[0].detail)})"
+
+
+def _list_services(shape: LedgerShape, never_joined: frozenset[LedgerNode]) -> Sequence[Service]:
+    """Return the services, with the quorum that each consensus has without the voters that have never joined."""
+    if not never_joined:
+        return shape.services
+    current = list_services(shape.network, [node for node in shape.nodes if node not in never_joined])
+    by_channel = {service.channel: service for service in current if service.kind == "consensus"}
+    return [by_channel.get(one.channel, one) if one.kind == "consensus" else one for one in shape.services]
 
 
 def _describe_cuts(health: Health) -> dict[str, str]:
@@ -61,12 +88,17 @@ def _read_probes(snapshot: Snapshot) -> dict[Direction, bool]:
     return probes
 
 
-def _list_obstacles(snapshot: Snapshot, health: Health, evidence: Evidence) -> Iterator[Obstacle]:
+def _list_obstacles(
+    snapshot: Snapshot, network: NetworkFacts, health: Health, evidence: Evidence
+) -> Iterator[Obstacle]:
+    for configuration, setting in list_blocking_settings(snapshot, network.name):
+        reason = setting.reason[:1].lower() + setting.reason[1:]
+        yield Obstacle(reason, setting.organization, configuration.channel)
     if health.stuck_pools:
         yield Obstacle(describe_stuck_pools(health.stuck_pools), is_unconfirmed=True)
     for organization, entries in list_entry_nodes(evidence).items():
         # A check can fail on all of an organization's nodes before their metrics show why.
         failures = [list_ledger_failures(snapshot, state) for state in entries]
         if all(failures):
-            reason = f"a check of {entries[0].node} failed ({failures[0][0].summary})"
-            yield Obstacle(reason, organization, is_unconfirmed=True)
+            problem = "has no peers" if failures[0][0].code == "ledger-no-peers" else "is not receiving blocks"
+            yield Obstacle(f"a check found that {entries[0].node} {problem}", organization, is_unconfirmed=True)

@@ -28,6 +28,7 @@ def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
     - ``not-from``: the organizations that cannot send transactions, if others can or might.
     - ``joined``: set if the answer is about following a partner's chain; ``syncing`` if nodes only have to catch up.
     - ``note``: `Health.note`, if there is one.
+    - ``untested``: the parts of a client's path that could not be tested, and why.
     - ``sync``: ``untested`` if no check has compared the nodes. Their own responses may still show their heights.
     - ``impaired``: set if the answer is unknown but a fault is certain.
     """
@@ -45,6 +46,8 @@ def _build_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
         facts["joined"] = "syncing" if health.is_only_syncing else "yes"
     if health.note:
         facts["note"] = health.note
+    if health.untested:
+        facts["untested"] = "; ".join(health.untested)
     if health.answer == "unknown" and _has_certain_fault(snapshot, network, health):
         facts["impaired"] = "yes"
     summary = "; ".join(filter(None, (_build_summary(health, total), health.note)))

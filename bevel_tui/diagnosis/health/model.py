@@ -176,6 +176,8 @@ class QuorumCount:
     failed_nodes: tuple[NodeState, ...] = field(default=(), repr=False)
     #: the service is down for our clients, but voters that we cannot see could form a quorum
     may_work_elsewhere: bool = False
+    #: the answer is "no" only because endorsers that work cannot be reached
+    is_only_unreachable: bool = False
     #: the highest block that any node reports
     height: int | None = None
     #: when a consensus service was first seen without a leader or a quorum, unless it has been seen to resume

@@ -28,12 +28,14 @@ _FAILURES = {
     "dns-address": "the hostname of {node} points to the wrong address",
     "dns-zone": "the DNS zone for {node} is not working",
     "route-object": "the route to {node} is not working",
-    "address": "{node} is unreachable through its load balancer",
-    "node-port": "{node} is unreachable through its gateway's node port",
-    "gateway": "{node} is unreachable through its gateway",
+    "address": "{node} is unreachable through the load balancer in {cluster}",
+    "node-port": "{node} is unreachable through the gateway's node port in {cluster}",
+    "gateway": "{node} is unreachable through the gateway in {cluster}",
     "service": "the Service for {node} is not working",
     "pod": "requests to {node} fail at its pod",
 }
+#: how many blocks a peer can fall behind before a keepalive ends its connection to a silent orderer
+_FAILOVER_BLOCKS = 50
 #: the code of a TLS check that could not run, because it had no usable CA certificate
 _UNVERIFIED = "tls-trust"
 
@@ -103,8 +105,7 @@ class PathEvaluator:
             one.detail for one in state.relayed if one.state == "unasked" and INVALID_CERTIFICATE.search(one.detail)
         ]
         if checked and checked.check and (errors or checked.link == "pod"):
-            reason = f"{state.node} serves an invalid TLS certificate ({checked.check.summary.rstrip('.')})"
-            return replace(checked, link="certificate", reason=reason)
+            return replace(checked, link="certificate", reason=f"{state.node} serves an invalid TLS certificate")
         errors = [error for error in errors if "x509:" not in error]  # Go reports that about a signing identity
         if not errors or self._is_trusted_by_partners(state) or self._is_verified(state):
             return None
@@ -185,11 +186,28 @@ class PathEvaluator:
             if self._has_failed(state, "ledger-halted"):  # a syncing node would receive blocks continuously
                 missing_blocks = lag.blocks if lag else self._count_missing_blocks(figures)
             if missing_blocks and state.settled <= figures.asked:
-                return BrokenLink("blocks", state, _describe_stuck_node(self._snapshot, state, missing_blocks))
+                return self._build_stuck_link(state, missing_blocks)
             if lag and figures.peers and tolerated is not None and lag.blocks > tolerated:
                 reason = f"{state.node} is still syncing and is {lag.blocks} blocks behind"
                 return BrokenLink("download", state, reason)
         return None
+
+    def _build_stuck_link(self, state: NodeState, missing_blocks: int) -> BrokenLink:
+        for check in list_other_ledgers(self._snapshot):
+            if check.cluster == state.cluster:  # block heights of different ledgers are not comparable
+                return BrokenLink("blocks", state, f"{state.node} is on another chain", error=check.summary)
+        # An orderer that falls silent closes no connection, so its peers wait for a while before they choose another.
+        if missing_blocks <= _FAILOVER_BLOCKS and any(map(self._is_silent_orderer, self._states)):
+            reason = f"{state.node} may still be waiting for blocks from an orderer that is not responding"
+            return BrokenLink("blocks", state, reason, is_unconfirmed=True)
+        blocks = "1 block" if missing_blocks == 1 else f"{missing_blocks} blocks"
+        return BrokenLink("blocks", state, f"{state.node} is stuck {blocks} behind")
+
+    def _is_silent_orderer(self, state: NodeState) -> bool:
+        cluster = self._snapshot.cluster(state.cluster)
+        is_cluster_silent = cluster is not None and cluster.access.state == "unreachable"
+        is_silent = is_cluster_silent or state.is_unreachable or bool(state.unresponsive_processes)
+        return state.node.role == "orderer" and is_silent and not state.figures
 
     def _count_missing_blocks(self, figures: LedgerMetrics) -> int:
         """Return how far a node is behind, or 0 if the gap could be due to a block that is still in transit."""
@@ -201,17 +219,26 @@ class PathEvaluator:
         return any(check.code == code for check in list_ledger_failures(self._snapshot, state))
 
     def _find_failed_check(self, state: NodeState) -> BrokenLink | None:
+        links = []
         for check, endpoint in product(self._failures, list_client_endpoints(self._shape, state)):
-            if not _is_test_of(check, endpoint):
-                continue
-            link = locate_failure(check)
-            failure = _FAILURES.get(check.id, _FAILURES[link]).format(node=state.node)
-            reason = f"{failure} ({check.summary.rstrip('.')})"
-            if check.code == "protocol-backend" and link == "gateway" and state.has_answered:
-                # both the gateway and the node responded, so the fault lies between them
-                reason = f"{state.node} {UNREACHED_POD}"
-            return BrokenLink(link, state, reason, host=endpoint.host, check=check)
-        return None
+            if _is_test_of(check, endpoint):
+                links.append(self._build_check_link(state, check, endpoint))
+        return min(links, key=lambda link: link.is_unconfirmed, default=None)
+
+    def _build_check_link(self, state: NodeState, check: CheckResult, endpoint: PlannedEndpoint) -> BrokenLink:
+        hop = locate_failure(check)
+        reason = _FAILURES.get(check.id, _FAILURES[hop]).format(node=state.node, cluster=endpoint.cluster)
+        link = BrokenLink(hop, state, reason, error=check.summary, host=endpoint.host, check=check)
+        if check.code == "protocol-backend" and hop == "gateway" and state.has_answered:
+            # both the gateway and the node responded, so the fault lies between them
+            return replace(link, reason=f"{state.node} {UNREACHED_POD}")
+        passed = (
+            one for one in self._snapshot.checks if (one.id, one.status, one.vantage) == ("protocol", "ok", "here")
+        )
+        if check.id == "tcp-connect" and any(_has_target(one, endpoint) for one in passed):
+            reason = f"one of the addresses of the load balancer in {endpoint.cluster} is unreachable"
+            return replace(link, reason=reason, is_unconfirmed=True)
+        return link
 
     def _find_down_gateway(self, state: NodeState) -> BrokenLink | None:
         """Detect a gateway without a ready pod.
@@ -276,13 +303,6 @@ def _find_missing_vote(state: NodeState) -> BrokenLink | None:
     return BrokenLink("vote", state, f"{state.node} is not voting in channel {join_names(followed, most=3)}", followed)
 
 
-def _describe_stuck_node(snapshot: Snapshot, state: NodeState, missing_blocks: int) -> str:
-    for check in list_other_ledgers(snapshot):
-        if check.cluster == state.cluster:  # block heights of different ledgers are not comparable
-            return f"{state.node} cannot follow the chain ({check.summary})"
-    return f"{state.node} is stuck {missing_blocks} {'block' if missing_blocks == 1 else 'blocks'} behind"
-
-
 def list_other_ledgers(snapshot: Snapshot) -> list[CheckResult]:
     """Return the checks that found a node with a different genesis block or chain ID."""
     return [check for check in snapshot.checks if check.code in {"ledger-other-genesis", "ledger-other-chain"}]
@@ -291,6 +311,11 @@ def list_other_ledgers(snapshot: Snapshot) -> list[CheckResult]:
 def list_client_endpoints(shape: LedgerShape, state: NodeState) -> list[PlannedEndpoint]:
     """Return a node's endpoints that accept transactions, or an empty list if its platform does not identify them."""
     return [one for one in state.endpoints if shape.metrics and one.id.endswith(f"/{shape.metrics.client_endpoint}")]
+
+
+def _has_target(check: CheckResult, endpoint: PlannedEndpoint) -> bool:
+    host, port = split_target(check.target)
+    return host == endpoint.host and port in (None, endpoint.port)
 
 
 def _is_test_of(check: CheckResult, endpoint: PlannedEndpoint) -> bool:

@@ -10,6 +10,7 @@ from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.model import DISABLING, VOTER_ROLES, Health, QuorumCount, describe_failures
 from bevel_tui.diagnosis.health.partitions import describe_split
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.network.fatal_losses import list_critical_clusters
 from bevel_tui.records.text.enumerations import join_names
 
 #: the roles of nodes that exist to serve clients
@@ -26,7 +27,7 @@ def summarize_verdict(health: Health, evidence: Evidence) -> Health:
     The ledger is down if a service is, or if no organization can use it.
     """
     health = replace(health, organizations=dict(health.verdict.clients))
-    stopped = [count for count in health.verdict.quorums if count.answer == "no"]
+    stopped = [count for count in health.verdict.quorums if count.answer == "no" and not count.is_only_unreachable]
     if stopped:
         return _report_stopped_services(health, stopped)
     if health.organizations and len(health.blocked) == len(health.organizations):
@@ -84,6 +85,7 @@ def describe_restriction(health: Health) -> str:
     unusable_roles = {broken.state.node.role for broken in health.broken_links if broken.link in _UNUSABLE}
     if fault and unusable_roles and unusable_roles <= _CLIENT_ROLES and not (health.is_split or health.packet_losses):
         return f"{fault}, so clients must use another node"
+    fault = fault or _describe_missing_votes(health)
     if fault:
         return fault
     for name, verdict in health.organizations.items():
@@ -93,6 +95,22 @@ def describe_restriction(health: Health) -> str:
     if health.shut_out_from:
         return f"this machine cannot reach {join_names(health.shut_out_from, most=3)}"
     return next((broken.reason for broken in health.broken_links), "")
+
+
+def _describe_missing_votes(health: Health) -> str:
+    """Describe the voters that keep missing their turn, and the clusters that the ledger cannot lose as a result."""
+    count = health.verdict.find_consensus()
+    if count is None:
+        return ""
+    findings = (health.verdict.find(node) for node in count.service.quorum.list_nodes())
+    reasons = [finding.reason for finding in findings if (finding.answer, finding.code) == ("no", "missed-turns")]
+    if not reasons:
+        return ""
+    clause = reasons[0] if len(reasons) == 1 else f"{len(reasons)} validators keep missing their turn"
+    critical = list_critical_clusters(count.service, count.possible)
+    if not critical or len({node.cluster for node in count.possible if node.organization}) == 1:
+        return clause
+    return f"{clause}, and losing cluster {join_names(critical, 'or', most=3)} would stop the ledger"
 
 
 def _describe_fault(health: Health) -> str:

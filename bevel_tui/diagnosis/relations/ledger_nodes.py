@@ -183,14 +183,17 @@ def read_shape(document: str) -> LedgerShape | None:
     return LedgerShape(nodes, services, checks.node_metrics(network), network, bool(checks.round_timers))
 
 
-def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeState]:
-    """Return the state of each ledger node, or an empty list if the network's document cannot be read."""
-    shape = read_shape(network.document)
+def list_node_states(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape | None = None) -> list[NodeState]:
+    """Return the state of each ledger node, or an empty list if the network's document cannot be read.
+
+    Pass a `shape` if the nodes differ from those in that document, as they do during a deployment.
+    """
+    shape = shape or read_shape(network.document)
     if shape is None:
         return []
     steps = {step.id: step for step in network.steps}
     last_job = max(_list_job_ends(snapshot, network), default=0.0)
-    figures = _collect_figures(snapshot, network) if shape.metrics else {}
+    figures = collect_figures(snapshot, network) if shape.metrics else {}
     answering_hosts = {split_target(c.target)[0] for c in snapshot.checks if (c.id, c.status) == ("protocol", "ok")}
     states = []
     for node in shape.nodes:
@@ -429,7 +432,7 @@ def _list_job_ends(snapshot: Snapshot, network: NetworkFacts) -> Iterator[float]
                 yield snapshot.taken - _measure_age(cluster, ended)
 
 
-def _collect_figures(snapshot: Snapshot, network: NetworkFacts) -> dict[tuple[str, str], list[LedgerMetrics]]:
+def collect_figures(snapshot: Snapshot, network: NetworkFacts) -> dict[tuple[str, str], list[LedgerMetrics]]:
     """Return each node's `LedgerMetrics` by (organization, release).
 
     The values come from the metrics that the node exposes, or else from the results of its checks.

@@ -58,6 +58,13 @@ def is_installed(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     return any((release.namespace, release.name) == (step.namespace, step.release) for release in cluster.releases)
 
 
+def has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
+    """Return whether one of a release's StatefulSets has left claims behind, which shows that its node has run before."""
+    endings = tuple(f"-{key.rpartition('/')[2]}-0" for key in step.renders if key.startswith("StatefulSet/"))
+    claims = cluster.of("PersistentVolumeClaim")
+    return any(claim.namespace == step.namespace and claim.name.endswith(endings) for claim in claims)
+
+
 def find_deployed(cluster: ClusterSnapshot, step: SnapshotStep) -> ReleaseState | None:
     """Return the step's release if its last operation succeeded, and otherwise None."""
     wanted = (step.namespace, step.release, "deployed")

@@ -21,6 +21,7 @@ from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.refused_deployments import RESTORE_COMMAND, build_unblocking_command, list_deploy_refusals
 from bevel_tui.diagnosis.relations.network_presence import (
     find_deployed,
+    has_claims,
     has_inventory,
     has_releases,
     has_rendered,
@@ -197,13 +198,6 @@ def _report_missing_steps(
         evidence=(abbreviate([str(step.release) for step in missing], 5),),
         severity="error" if has_stopped or was_removed or not has_releases(snapshot, network) else None,
     )
-
-
-def has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
-    """Return whether one of a release's StatefulSets has left claims behind, which shows that its node has run before."""
-    endings = tuple(f"-{key.rpartition('/')[2]}-0" for key in step.renders if key.startswith("StatefulSet/"))
-    claims = cluster.of("PersistentVolumeClaim")
-    return any(claim.namespace == step.namespace and claim.name.endswith(endings) for claim in claims)
 
 
 def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckResult) -> FindingDraft:

@@ -25,6 +25,7 @@ from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_pro
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.diagnosis.rules.commit_delays import explain_commit_delay
 from bevel_tui.diagnosis.rules.fork_repair import advise_on_fork
 from bevel_tui.diagnosis.rules.private_data_wait import find_private_data_wait
 from bevel_tui.records.checks import CheckResult, split_target
@@ -91,7 +92,6 @@ _LINK_REMEDIES = {
 #: for each step at which requests can fail or be rejected: the remedy and the bevel-tui subcommand to suggest
 _STEP_REMEDIES = {
     "endorsement": (f"Check the client's error to rule out invalid requests. {CHECK_CHAINCODE} To query each chaincode, run:", "check"),
-    "commit": ("Blocks are arriving late. Check the channel's batch timeout and the node's load. To send a test transaction, run:", "check --transaction"),
     "ordering": ("Read the orderers' logs, and check the channel's state and policies. To send a test transaction, run:", "check --transaction"),
 }  # fmt: skip
 #: for each step, the peer logger that reports its errors [hyperledger/fabric: internal/pkg/gateway, core/endorser]
@@ -243,12 +243,15 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     code, remedy, subcommand = _LINK_REMEDIES[broken.link]
     clause = broken.reason if code in {"LEDGER-REQUESTS", "LEDGER-AHEAD", "LEDGER-FORK"} else f"Node {broken.reason}"
     wait = find_private_data_wait(health, state, _list_logged_problems(snapshot, state))
+    heights = ""
     if wait and broken.link in {"blocks", "requests"}:
         clause, remedy, subcommand = wait.clause, wait.remedy, ""
     elif broken.fault:
         remedy = advise_on_relay(broken.fault)
         subcommand = "check"
-    elif broken.is_refusal or broken.step in {"ordering", "commit"}:
+    elif broken.step == "commit":
+        heights, remedy, subcommand = explain_commit_delay(health, state)
+    elif broken.is_refusal or broken.step == "ordering":
         remedy, subcommand = _STEP_REMEDIES.get(broken.step, (remedy, subcommand))
     elif broken.link == "channel" and state.find_figures(
         broken.channels[0]
@@ -264,6 +267,8 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
         clause += f" (also at {join_node_names(others)})"
     elif others:
         clause += f". This also affects {join_node_names(others)}"
+    if heights:
+        clause += f". {heights}"
     error = _find_request_error(snapshot, broken)
     if error:
         clause = f"{clause}: {error.rstrip('.')}"
@@ -331,7 +336,7 @@ def _report_failed_relays(health: Health) -> Iterator[FindingDraft]:
     findings = []
     for state, answer in _list_unanswered_requests(health.nodes):
         fault = errors.get((answer.organization, answer.partner, answer.detail))
-        if fault is None:
+        if fault is None or fault.failure.outcome == "wrong-record":  # DNS-OVERRIDE reports that
             continue
         report = partial(_locate_pod(state).report, evidence=[answer.detail], facts=_NAMES_NODE)
         if fault.failure.outcome in LOOKUP_FAILURES:
@@ -454,6 +459,9 @@ def _report_outage(network: NetworkFacts, health: Health) -> FindingDraft:
     place = (health.failed_nodes or reporting or health.nodes)[0] if health.stopped else health.broken_links[0].state
     remedy, command = _advise_on_outage(network, health, place)
     evidence = [f"stopped: {name}" for name in health.stopped]
+    evidence += dict.fromkeys(broken.error for broken in health.broken_links if broken.check and broken.error)
+    if health.may_work_elsewhere:
+        evidence.append("the voters that cannot be queried are enough for a quorum, so other clients may be unaffected")
     finding = _report_at(
         place, OUTAGE, network.name, f"No transactions are accepted: {health.reason}", remedy, command, evidence
     )

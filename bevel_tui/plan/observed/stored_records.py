@@ -20,7 +20,7 @@ from bevel_tui.plan.observed import cluster_identities, fingerprints
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, NETWORK, PART_OF, RESTORED, object_name
-from bevel_tui.records.network_record import founding_name
+from bevel_tui.records.network_record import FIRST_DEPLOYMENT, UNFINISHED, founding_name
 from bevel_tui.records.objects import KubeObject, Object, parse_time
 from bevel_tui.records.steps import ObjectRef
 
@@ -32,7 +32,7 @@ NETWORK_KEY = "network.yaml"
 
 
 #: annotation on an inventory while the in-cluster checks are still pending (`interrupted_checks`)
-OWED = "bevel-tui.dev/owed"
+OWED = UNFINISHED
 #: annotation on an inventory whose deployment made all its changes, but failed its checks. It has the values of `OWED`
 FAILED_CHECKS = "bevel-tui.dev/failed-checks"
 #: followed by an organization's name: an annotation on an inventory with the time of its last complete backup (RFC 3339)
@@ -41,7 +41,7 @@ BACKED_UP = "bevel-tui.dev/backed-up."
 
 #: values of `OWED`: only those checks are pending, or also the transaction that ends a network's first deployment
 MATRIX = "matrix"
-TRANSACTION = "transaction"
+TRANSACTION = FIRST_DEPLOYMENT
 #: a transaction is pending too, but this is not a first deployment, so the organizations already have their keys
 LATER_TRANSACTION = "later-transaction"
 

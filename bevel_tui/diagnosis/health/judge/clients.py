@@ -94,10 +94,12 @@ def _judge_entry_nodes(evidence: Evidence, entries: Sequence[NodeState]) -> Avai
         return Availability("no", reasons[entries[0].node])
     if not any(state.is_working for state in usable):
         return Availability("unknown", describe_unqueried(usable))
+    waiting = {link.state.node: link.reason for link in evidence.links if link.link == "blocks"}
+    if all(state.node in waiting for state in usable):
+        return Availability("unknown", waiting[usable[0].node])
     reads = [read for state in usable for read in state.relayed]
     reached = {read.partner for read in reads if read.state == "answers"}
     for read in reads:
         if read.partner not in reached:
-            clause = f"connectivity from {read.organization} to {read.partner} is unconfirmed"
-            return Availability("unknown", f"{clause} ({read.detail})")
+            return Availability("unknown", f"connectivity from {read.organization} to {read.partner} is unconfirmed")
     return YES

@@ -80,7 +80,7 @@ class ConsensusJudge:
         if not any(quorum.is_met(self._members.list_reachable(self._possible, one.cluster)) for one in self._voters):
             return Availability("no", self._evidence.describe_cuts())
         if self._is_ordering():
-            return self._judge_latest_block() if self._evidence.block_period else YES
+            return self._judge_latest_block() if self._evidence.block_period else self._judge_leader()
         return self._judge_leaderless() if self._block_age is None else self._judge_overdue_block(self._block_age)
 
     def _list_unready(self) -> set[LedgerNode]:
@@ -97,6 +97,17 @@ class ConsensusJudge:
         if self._service.quorum.is_met(working):
             return YES
         return self._members.report_unknown(self._service, working, self._describe_outsiders())
+
+    def _judge_leader(self) -> Availability:
+        """Judge a channel whose voters report a leader. Followers keep reporting one for a while after it has gone."""
+        if any(report.figures.is_leader or report.figures.voters is None for report in self._reports):
+            return YES
+        responding = {report.source.node for report in self._reports}
+        others = [voter for voter in self._voters if voter.node not in responding]
+        may_lead = [one for one in others if one.node in self._possible or one.is_only_unready]
+        if not others or any(one.cluster not in self._evidence.lost_clusters for one in may_lead):
+            return YES
+        return Availability("unknown", f"{self._service.name} has lost its leader, and may be electing a new one")
 
     def _judge_latest_block(self) -> Availability:
         """Judge a chain with a recent block. One from before the quorum was lost does not show that it has resumed."""

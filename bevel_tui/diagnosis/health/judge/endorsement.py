@@ -215,7 +215,11 @@ class EndorsementJudge:
         own = self._list_own_reports(organization)
         unconfirmed = list_unconfirmed_partners(own)
         if not service.quorum.is_met({node for node in endorsers if node.organization not in unconfirmed}):
-            return Availability("unknown", _describe_unconfirmed_partners(organization, own))
+            partners = join_names(sorted(unconfirmed), most=3)
+            return Availability("unknown", f"cannot confirm that {organization}'s peers reach {partners}")
+        if self._is_failing_over(own):
+            lost = join_names(sorted(self._evidence.lost_clusters), most=3)
+            return Availability("unknown", f"the other peers may still be sending requests to {lost}")
         metrics = self._evidence.metrics
         if metrics is not None and service.contract in metrics.foreign_contracts:
             return Availability("unknown", f"the server for {service.name} is not part of the network")
@@ -223,6 +227,22 @@ class EndorsementJudge:
             seen = (report for report in self._reports if report.figures.organization not in unconfirmed)
             connected = connected | {report.source.cluster for report in seen}
         return self._judge_path_to_voters(cluster, connected)
+
+    def _is_failing_over(self, own: Sequence[NodeReport]) -> bool:
+        """Return whether an organization's peers may not have noticed yet that a cluster is lost.
+
+        A lost cluster closes no connection. Until a peer drops its nodes, requests that it sends there wait for their
+        deadline, although enough other nodes are working.
+        """
+        if not self._evidence.lost_clusters:
+            return False
+        requests = [counts for report in own for counts in report.source.requests]
+        if any(counts.step == "commit" and counts.is_passing for counts in requests):
+            return False
+        if any(counts.waited or counts.recent_failed for counts in requests):
+            return True
+        remaining = [peer for peer in self._peers if peer.cluster not in self._evidence.lost_clusters]
+        return len(remaining) < len(self._peers) <= count_seen(own)
 
     def _judge_path_to_voters(self, cluster: str, connected: set[str]) -> Availability:
         reports = list_reports(self._evidence.nodes, self._service.channel)
@@ -242,11 +262,3 @@ class EndorsementJudge:
         service = self._service
         subject = service.name if service.contract else f"channel {service.channel}"
         return f"{subject} has too few endorsers"
-
-
-def _describe_unconfirmed_partners(organization: str, own: Sequence[NodeReport]) -> str:
-    partners = list_unconfirmed_partners(own)
-    reads = [read for report in own for read in report.source.relayed if read.partner in partners]
-    return (
-        f"cannot confirm that {organization}'s peers reach {join_names(sorted(partners), most=3)} ({reads[0].detail})"
-    )

@@ -32,13 +32,12 @@ class EndorsementPlan:
 class Obstacle:
     """Something other than a missing node that stops transactions, such as a refused request or a channel's setting.
 
-    `reason` is a clause without a raw error. An empty `organization`, `channel` or `contract` means all of them.
+    `reason` is a clause without a raw error. An empty `organization` or `channel` means all of them.
     """
 
     reason: str
     organization: str = ""
     channel: str = ""
-    contract: str = ""
     is_unconfirmed: bool = False
 
 
@@ -55,6 +54,7 @@ class Evidence:
     - `cuts`: the directions in which the nodes of one cluster have no connection to those of another, and
       `cut_reasons` describes them for each cluster, and under "" for all.
     - `unreached`: the organizations that got no response from a partner, and `unreached_reasons` says why, by sender.
+    - `lost_clusters`: the clusters that have stopped responding to this machine and to the other nodes.
     - `probes`: whether a pod in one cluster could connect to another cluster.
     - `joins_chain`: the voters belong to partners, and our nodes only follow them.
     """
@@ -73,6 +73,7 @@ class Evidence:
     cut_reasons: Mapping[str, str] = field(default_factory=dict)
     unreached: frozenset[Partners] = frozenset()
     unreached_reasons: Mapping[str, str] = field(default_factory=dict)
+    lost_clusters: frozenset[str] = frozenset()
     probes: Mapping[Direction, bool] = field(default_factory=dict)
     joins_chain: bool = False
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from bevel_tui.diagnosis.health.judge.clients import judge_clients, list_entry_nodes
 from bevel_tui.diagnosis.health.judge.consensus import ConsensusJudge
@@ -31,7 +32,25 @@ def judge_ledger(evidence: Evidence, previous: Verdict | None = None) -> Verdict
     for node, state in members.states.items():
         nodes[node] = (*_judge_place_in_quorums(members, quorums, state), *members.findings[node])
     clients = {name: judge_clients(members, quorums, own) for name, own in list_entry_nodes(evidence).items()}
+    if clients and all(client.answer == "no" for client in clients.values()):
+        quorums = [_discount_unreachable(evidence, count) for count in quorums]
     return Verdict(nodes, tuple(quorums), clients)
+
+
+def _discount_unreachable(evidence: Evidence, count: QuorumCount) -> QuorumCount:
+    """Return a count without the endorsers that no new connection reaches.
+
+    Such a node may endorse over its open connections, so this only applies if no organization gets through.
+    """
+    links = [link for link in evidence.links if link.host and not (link.is_unconfirmed or link.may_be_local)]
+    unreachable = count.possible.intersection(link.state.node for link in links)
+    if count.service.kind != "endorsement" or not unreachable:
+        return count
+    count = replace(count, working=count.working - unreachable, possible=count.possible - unreachable)
+    if count.answer == "no" or (count.service.with_partners or count.service.quorum).is_met(count.possible):
+        return count
+    reason = next(link.reason for link in links if link.state.node in unreachable)
+    return replace(count, answer="no", reason=reason, is_only_unreachable=True)
 
 
 def _is_installed(members: Members, service: Service) -> bool:

@@ -138,8 +138,10 @@ def _describe_unknown(states: Sequence[NodeState], channel: str) -> str:
 
 def describe_unqueried(states: Sequence[NodeState]) -> str:
     """Return a clause about nodes that could not be queried, including the first reason."""
-    reason = next((one.detail for state in states for one in state.answers if one.state == "unasked"), "")
-    if all(state.has_silent_kubelet for state in states):
-        reason = "the kubelet is not reporting"
     clause = f"{join_node_names(states)} could not be queried"
-    return f"{clause} ({reason})" if reason else clause
+    unasked = [answer for state in states for answer in state.answers if answer.state == "unasked"]
+    if all(state.has_silent_kubelet for state in states):
+        return f"{clause} (the kubelet is not reporting)"
+    if unasked and unasked[0].is_unreachable:
+        return f"{clause} (the API server cannot reach the kubelet)"
+    return f"{clause} ({unasked[0].detail})" if unasked and unasked[0].detail else clause
