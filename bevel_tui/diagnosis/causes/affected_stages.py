@@ -26,6 +26,11 @@ _BY_STEP: dict[str, Stages] = {
     "commit": frozenset({"order", "deliver", "validate"}),
 }
 _ENDORSEMENT: Stages = frozenset({"connect", "endorse"})
+#: for the findings that come from asking the ledger, and need no broken link
+STAGES_BY_CODE: dict[str, Stages] = {
+    "LEDGER-PLAN": _ENDORSEMENT,
+    "LEDGER-DENIED": _ENDORSEMENT | {"submit"},
+}
 
 
 def list_link_stages(broken: BrokenLink) -> Stages:

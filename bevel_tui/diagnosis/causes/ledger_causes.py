@@ -13,16 +13,18 @@ from functools import partial
 from itertools import chain
 
 from bevel_tui.diagnosis.catalogue import list_codes
-from bevel_tui.diagnosis.causes.affected_stages import list_link_stages, list_outage_stages
+from bevel_tui.diagnosis.causes.affected_stages import STAGES_BY_CODE, list_link_stages, list_outage_stages
 from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_path_pods, sort_links
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.failed_relays import RELAY_STEP
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, BrokenLink
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure
 from bevel_tui.diagnosis.relations.clocks import measure_clock_error
 from bevel_tui.diagnosis.relations.failed_checks import is_timed_out
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
+from bevel_tui.diagnosis.rules.chain_faults import CROWDED, TURNS, WAITING
 from bevel_tui.diagnosis.rules.clock_skew import SKEW
 from bevel_tui.diagnosis.rules.cluster_resolvers import UPSTREAM
 from bevel_tui.diagnosis.rules.commit_delays import is_keeping_up
@@ -37,6 +39,9 @@ from bevel_tui.records.snapshot import NetworkFacts
 
 #: maximum number of dependency hops from a workload to its problem: ReplicaSet, pod, Kubernetes node
 _MAX_HOPS = 3
+#: the findings from our own requests, and from the chain's blocks and pools
+_REFUSALS = {"LEDGER-LOAD", "LEDGER-PLAN", "LEDGER-DENIED"}
+_DELAYS = {CROWDED, WAITING}
 #: Fabric accepts signed requests whose time is off by this much [fabric: sampleconfig/core.yaml, authentication.timewindow]
 _REQUEST_WINDOW_SECONDS = 900.0
 
@@ -197,6 +202,8 @@ class LedgerCauses:
         ids = []
         if symptom.code in {OUTAGE, PARTITION} and symptom.name == self.network.name:
             ids += find(list_outage_stages(self.health))
+        elif symptom.code in STAGES_BY_CODE and belongs_to(self.network, symptom):
+            ids += find(STAGES_BY_CODE[symptom.code])
         for broken in self.list_described_links(symptom):
             # a change to one organization's settings does not explain why only another one is blocked
             organization = self.health.blocked[0] if len(self.health.blocked) == 1 and not broken.far_ends else ""
@@ -216,6 +223,8 @@ class LedgerCauses:
             and list_outage_stages(self.health)
         ):
             clusters.update(self.network.clusters)
+        if symptom.code == TURNS and any(_is_about_node(symptom, state) for state in self.health.nodes):
+            clusters.add(symptom.cluster)
         shape = read_shape(self.network.document)
         has_timed_blocks = bool(shape and shape.metrics and shape.metrics.block_period)
         for finding in self._findings.values():
@@ -229,7 +238,10 @@ class LedgerCauses:
 
         Nothing is yielded if another link, closer to the ledger, is broken too.
         """
-        if finding.code == PARTITION:
+        if finding.code == WAITING and finding.name == self.network.name:
+            validators_first = sorted(self._needed_nodes, key=lambda state: state.node.role not in VOTER_ROLES)
+            yield from self._list_suspects(validators_first, ())
+        elif finding.code == PARTITION:
             yield from self._list_suspects(self._list_cut_off_senders(), self._needed_nodes)
         elif finding.code == OUTAGE and self.health.stopped and not self.health.failed_nodes:
             far_ends = [state for broken in self.health.broken_links for state in broken.far_ends]
@@ -274,18 +286,18 @@ class LedgerCauses:
             if is_definite and locate_finding(error) in items:
                 yield error
 
-    def list_missing_endorsers(self, refusal: FindingDraft) -> Iterator[FindingDraft]:
-        """Yield the faults of other peers, and the partition, that can leave a peer without an endorsement plan."""
-        if refusal.code != "LEDGER-PLAN" or not self.list_described_links(refusal):
-            return
-        errors = [error for error in self.list_errors(self._findings.values()) if error.code != refusal.code]
-        for broken in sort_links(self.health):
-            if broken.state.node.role not in VOTER_ROLES and broken.link != "requests":
-                yield from (error for error in errors if _describes(error, broken))
-                yield from self._list_blamed(
-                    errors, [parse_key(broken.state.cluster, key) for key in broken.state.workloads]
-                )
-        yield from filter(None, [self.find_outage(PARTITION)])
+    def list_ledger_answers(self, symptom: FindingDraft) -> Iterator[FindingDraft]:
+        """Yield what the ledger itself has shown about a symptom that counters, checks or logs only count."""
+        if symptom.code == OUTAGE:
+            codes = {TURNS} if self.health.is_consensus_down else _REFUSALS | _DELAYS
+        elif symptom.code == "LEDGER-REQUESTS":
+            steps = {broken.step for broken in self.list_described_links(symptom)}
+            codes = _DELAYS if "block" in steps else _REFUSALS if steps - {"commit", RELAY_STEP} else set()
+        else:
+            codes = _REFUSALS | _DELAYS if symptom.code in {"LEDGER-CHECK", "FAB-POLICY"} else set()
+        for finding in self._findings.values() if codes and belongs_to(self.network, symptom) else ():
+            if finding.code in codes and belongs_to(self.network, finding):
+                yield finding
 
     def _list_long_lived_objects(self, states: Sequence[NodeState]) -> list[ClusterItem]:
         node_ids = {state.node.id for state in states}
@@ -324,6 +336,8 @@ class LedgerCauses:
             yield from self.list_wrong_clocks(outage)
             return
         yield from map(self._find_root, self._list_blamed(reported, [parse_key("", key) for key in outage.blames]))
+        if all(state.state != "down" for state in self.health.failed_nodes):
+            yield from map(self._find_root, self.list_ledger_answers(outage))
         for broken in self.health.broken_links:
             if broken.state in self.health.failed_nodes or not (
                 self.health.stopped or broken.state in self.health.tolerated
@@ -424,6 +438,10 @@ class LedgerCauses:
                 yield error
 
 
+def _is_about_node(finding: FindingDraft, state: NodeState) -> bool:
+    return locate_finding(finding) == (state.cluster, "Ledger", state.node.namespace, state.node.release)
+
+
 def _describes(finding: FindingDraft, broken: BrokenLink) -> bool:
     """Return whether a finding is about a broken link.
 
@@ -434,7 +452,7 @@ def _describes(finding: FindingDraft, broken: BrokenLink) -> bool:
         node = broken.state.node
         if finding.code == "LEDGER-ISOLATED":
             return locate_finding(finding) == (broken.state.cluster, "Pod", node.namespace, broken.state.pod)
-        return locate_finding(finding) == (broken.state.cluster, "Ledger", node.namespace, node.release)
+        return _is_about_node(finding, broken.state)
     if finding.kind == "Domain":
         return (finding.cluster, finding.code) == (check.cluster, choose_finding_code(check))
     if finding.kind == "Service":

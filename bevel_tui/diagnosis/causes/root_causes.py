@@ -26,6 +26,7 @@ from bevel_tui.diagnosis.refused_deployments import BLOCKED, LOST_KEY, is_cause_
 from bevel_tui.diagnosis.relations.failed_checks import is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
+from bevel_tui.diagnosis.rules.chain_faults import WAITING
 from bevel_tui.diagnosis.rules.cluster_resolvers import RESOLVER, is_explained_by_resolver
 from bevel_tui.diagnosis.rules.dependencies import (
     DependencyGraph,
@@ -242,13 +243,16 @@ class _CauseSearch:
         clocks = (clock for ledger in self._ledgers for clock in ledger.list_wrong_clocks(finding))
         if finding.code == BLOCKED:
             yield from (one for one in self._ranked if is_cause_of_refusal(one, finding))
-        if finding.code == "WL-ZERO":  # whoever scaled the workload may have changed other fields too
+        if finding.code != OUTAGE:  # see `_explain_outage`
+            yield from (answer for ledger in self._ledgers for answer in ledger.list_ledger_answers(finding))
+        if finding.code == WAITING:
+            yield from changes
+        elif finding.code == "WL-ZERO":  # whoever scaled the workload may have changed other fields too
             yield from (one for one in neighbours if one.code == "CHANGED")
         elif finding.code in list_codes("broken-link") or (finding.code, finding.kind) == ("TLS-SERVED", "Ledger"):
             for key in finding.blames:
                 yield from self._by_subject.get(parse_key(finding.cluster, key), ())
             yield from (problem for ledger in self._ledgers for problem in ledger.list_link_problems(finding))
-            yield from (one for ledger in self._ledgers for one in ledger.list_missing_endorsers(finding))
             yield from changes
             yield from clocks
         elif finding.code not in list_codes("no-further-cause") and not is_pod_unreachable_from_gateway(finding):
