@@ -186,7 +186,7 @@ async def read_ledger_members(
     if reader is None:
         return {}
     try:
-        async with asyncio.timeout(_MEMBER_TIMEOUTS * network.probe.timeout):
+        async with asyncio.timeout((1 if question.is_optional else _MEMBER_TIMEOUTS) * network.probe.timeout):
             return await reader.read_members(network, ClusterLedger(network, question.plan, clusters))
     except LedgerUnreadable as error:
         reason = error.problem.cause

@@ -42,8 +42,10 @@ PARTNER_DIFFERS = "partner-differs"
 ALLOWLIST_DIFFERS = "allowlist-differs"
 #: `Effect.code`: the preset changes something that only the partner can change
 PARTNER_UNCHANGED = "partner-unchanged"
+#: `Effect.code`: a setting on the ledger differs from the preset, and a deployment cannot restore it
+SETTING_DIFFERS = "setting-differs"
 #: effects that describe the current state, so they are shown even if nothing would change
-STANDING_EFFECTS = frozenset({USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED, ALLOWLIST_DIFFERS})
+STANDING_EFFECTS = frozenset({USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED, ALLOWLIST_DIFFERS, SETTING_DIFFERS})
 #: `Notice.code`: the preset omits a setting, and the network keeps the value of an earlier preset
 SETTING_KEPT = "setting-kept"
 #: `Notice.code`: a removal affected only some of the network's organizations

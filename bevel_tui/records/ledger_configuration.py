@@ -14,6 +14,9 @@ from pydantic import ConfigDict, with_config
 #: unknown fields in a saved snapshot are errors
 _STRICT = ConfigDict(extra="forbid")
 
+#: the `LedgerSetting.field` that lists the organizations in a channel
+MEMBERS = "Application/members"
+
 #: The stages of a transaction that a setting can break. ``connect``: clients and nodes find and trust each other.
 #: ``endorse``: the contract is run. ``submit``: the ordering service or the pool accepts the transaction. ``order``: a
 #: block is made. ``deliver``: the other nodes receive and accept the block. ``validate``: the transaction counts.

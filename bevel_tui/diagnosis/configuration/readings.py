@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.records.ledger_configuration import BlockingSetting, LedgerConfiguration
+from bevel_tui.records.ledger_configuration import MEMBERS, BlockingSetting, LedgerConfiguration
 from bevel_tui.records.snapshot import Snapshot
 
 
@@ -25,3 +25,9 @@ def list_blocking_settings(snapshot: Snapshot, network: str) -> list[tuple[Ledge
     """Return the settings that stop transactions by themselves, each with the configuration that it is part of."""
     configurations = list_configurations(snapshot, network)
     return [(configuration, blocking) for configuration in configurations for blocking in configuration.blocking]
+
+
+def list_channel_members(snapshot: Snapshot, network: str, channel: str) -> set[str] | None:
+    """Return the organizations in a channel's configuration, or None if it was not read."""
+    settings = (one.find_setting(MEMBERS) for one in list_configurations(snapshot, network) if one.channel == channel)
+    return next((set(setting.items) for setting in settings if setting), None)

@@ -97,7 +97,12 @@ def _report_suspect(snapshot: Snapshot, network: NetworkFacts, suspect: SuspectS
         LEDGER_SETTING if suspect.blocking else LEDGER_CHANGED,
         " ".join((f"{problem} ({clause})." if clause else f"{problem}.", *reasons)),
         _choose_remedy(network, suspect),
-        facts=Facts(problem=f"{problem}.", details=reasons, change=clause),
+        facts=Facts(
+            problem=f"{problem}.",
+            details=reasons,
+            change=clause,
+            changed_at=suspect.change.time if suspect.change else None,
+        ),
         evidence=evidence[:8],
     )
 

@@ -231,20 +231,44 @@ def _add_ledger_lists(
     partners = platform(recorded_state.founding.platform.type).partners()
     is_compared = partners is not None and partners.is_ledger_compared(recorded_state)
     if recorded_state.is_complete and proposal.network == recorded_state.applied and not is_compared:
-        return proposal, recorded_state
+        return proposal, _add_outside_changes(proposal, recorded_state, former_steps)
     effects = list_effects(recorded_state, proposal.network)
     moved = list_moved(effects)
     if not _keeps_ledger(effects):
         return proposal, recorded_state
     needs_lists = any(map(is_rule_change, effects)) or needs_ledger_lists(recorded_state, proposal.network, moved)
     if not (needs_lists or is_compared):
-        return proposal, recorded_state
+        return proposal, _add_outside_changes(proposal, recorded_state, former_steps)
     try:
         listed = find_ledger_lists(proposal.running, recorded_state, replace(proposal.plan, steps=former_steps))
     except NoAnswer as error:
         text = f"{error.message} bevel-tui counts the members from its records, which don't include manual changes."
         return proposal.add_notices([Notice(text=text, code="members-from-records")]), recorded_state
     return proposal, replace(recorded_state, listed=listed)
+
+
+def _add_outside_changes(
+    proposal: Proposal, recorded_state: RecordedState, former_steps: tuple[Step, ...]
+) -> RecordedState:
+    """Add the ledger's lists if they show that somebody has changed a value of the preset there.
+
+    A ledger that does not respond is left as it is, because this deployment may be what brings it back.
+    """
+    running = proposal.running
+    history = platform(recorded_state.founding.platform.type).history()
+    can_compare = getattr(history, "can_compare_settings", None)
+    has_outside_changes = getattr(history, "has_outside_changes", None)
+    is_running = running.has_inventory and not any(stored.is_restored for stored in running.records.values())
+    if can_compare is None or has_outside_changes is None or not (is_running and can_compare(recorded_state)):
+        return recorded_state
+    try:
+        listed = find_ledger_lists(
+            running, recorded_state, replace(proposal.plan, steps=former_steps), is_optional=True
+        )
+    except NoAnswer:
+        return recorded_state
+    listed_state = replace(recorded_state, listed=listed)
+    return listed_state if has_outside_changes(listed_state, proposal.network) else recorded_state
 
 
 def _keeps_ledger(effects: tuple[Effect, ...]) -> bool:

@@ -23,16 +23,22 @@ from bevel_tui.platforms.registry import platform
 
 @dataclass(frozen=True, slots=True)
 class LedgerMembers(Question[Mapping[str, Mapping[str, str]]]):
-    """Query the nodes in `plan` for the ledger's member lists (`LedgerLists.members`)."""
+    """Query the nodes in `plan` for the ledger's member lists (`LedgerLists.members`).
+
+    If `is_optional`, no rule depends on the answer, so it is not worth a long wait.
+    """
 
     name: str
     network: Network = field(compare=False, repr=False)
     plan: Plan = field(compare=False, repr=False)
+    is_optional: bool = False
 
 
-def find_ledger_lists(running: ObservedState, recorded_state: PermanentFacts, former_plan: Plan) -> LedgerLists:
+def find_ledger_lists(
+    running: ObservedState, recorded_state: PermanentFacts, former_plan: Plan, *, is_optional: bool = False
+) -> LedgerLists:
     """Return the ledger's member lists and the keys of the network's nodes. Raise NoAnswer if no node responds."""
-    members = running.answer(LedgerMembers(running.network, recorded_state.applied, former_plan))
+    members = running.answer(LedgerMembers(running.network, recorded_state.applied, former_plan, is_optional))
     owners = [
         (network, each)
         for network in (recorded_state.deployed, recorded_state.applied)

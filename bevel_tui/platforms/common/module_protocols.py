@@ -79,7 +79,8 @@ class Rules(Protocol):
 class History(Protocol):
     """The `history` module, which tracks facts about a running ledger beyond its ports and organizations.
 
-    All methods are pure.
+    All methods are pure. A platform whose deployments restore the preset's values on the ledger also has
+    ``can_compare_settings(recorded_state)`` and ``has_outside_changes(recorded_state, network)``.
     """
 
     def after(self, recorded_state: PermanentFacts, network: Network) -> object:

@@ -24,6 +24,7 @@ from bevel_tui.platforms.fabric.channel_members import (
 from bevel_tui.platforms.fabric.channel_policies import check_chaincodes
 from bevel_tui.platforms.fabric.history import (
     ChannelHistory,
+    compare_with_ledger,
     find_manual_changes,
     list_organizations_with_keys,
     plan_changes,
@@ -78,6 +79,7 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
         elif has_system_channel(wanted):
             yield from _check_consortium(recorded_state, channel.name, channel.participants)
     yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(recorded_state, one))
+    yield from compare_with_ledger(recorded_state, wanted).effects
     yield from _describe_channels(recorded_state, planned, wanted)
     yield from list_partner_effects(recorded_state, planned, wanted)
     yield from check_chaincodes(recorded_state, planned, wanted)

@@ -33,8 +33,11 @@ from bevel_tui.records.network import Network
 NamesByChannel = Mapping[str, tuple[str, ...]]
 
 #: a list in a channel's configuration. Consenters are listed by key, and the two groups list their organizations by MSP
-#: ID. ``policies`` has the text of each Application policy, and ``chaincodes`` the MSP IDs that each definition names
-ListedPart = Literal["consenters", "Application", "Orderer", "policies", "chaincodes"]
+#: ID. ``policies`` has the text of each Application policy, and ``chaincodes`` the MSP IDs that each definition names.
+#: ``settings`` has the value of every setting
+ListedPart = Literal["consenters", "Application", "Orderer", "policies", "chaincodes", "settings"]
+#: the key of the ledger's sequence number among the settings of a channel or a chaincode definition
+SEQUENCE = "sequence"
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,6 +95,11 @@ class UnsignedUpdate:
 def name_list(channel: str, part: ListedPart) -> str:
     """Return the key in `LedgerLists.members` for a part of a channel's configuration."""
     return f"{channel}/{part}"
+
+
+def name_definition_list(channel: str, chaincode: str) -> str:
+    """Return the key in `LedgerLists.members` for the settings of a committed chaincode definition."""
+    return f"{channel}/chaincodes/{chaincode}"
 
 
 def name_msp_list(channel: str, msp: str) -> str:
@@ -174,6 +182,7 @@ class UpdatePlanner:
       withdrawn updates' releases may still exist.
     - `manual_changes`: changes made without bevel-tui to the organizations that can sign, keyed by `name_list`.
     - `msp_ids`: the custom MSP IDs, including those of departed organizations.
+    - `missing`: the (channel, member or consenter) pairs that were removed without bevel-tui, and are added again.
     """
 
     def __init__(
@@ -185,7 +194,9 @@ class UpdatePlanner:
         used_numbers: Mapping[str, int] | None = None,
         manual_changes: Mapping[str, ManualChanges] | None = None,
         msp_ids: Mapping[str, str] | None = None,
+        missing: Collection[tuple[str, str]] = (),
     ) -> None:
+        self._missing = missing
         self._msp_ids = msp_ids or {}
         self._manual_changes = manual_changes or {}
         self.updates: list[Update] = []
@@ -239,7 +250,9 @@ class UpdatePlanner:
             present = members_of_channel(channel.name, made, self.updates)
             partners = list_admitted(channel.name, self.updates)
             changes = [(name, False) for name in present if name not in wanted and name not in partners]
-            changes += [(name, True) for name in wanted if name not in present or name in self._returning]
+            for name in wanted:
+                if name not in present or name in self._returning or self._is_missing(channel.name, name):
+                    changes.append((name, True))
             for name, joins in changes:
                 others = [member for member in members_of_channel(channel.name, made, self.updates) if member != name]
                 # the departing organization comes last, so that it only signs if the others have no majority
@@ -272,10 +285,16 @@ class UpdatePlanner:
             if update.channel == channel and update.orderer and update.state == "unknown":
                 owners.add(update.organization)
         wanted = [name for name in list_orderers(self._network) if owner_of(name) in owners]
-        changes = [(name, True) for name in wanted if name not in present]
+        changes = [(name, True) for name in wanted if name not in present or self._is_missing(channel, name)]
         changes += [(name, False) for name in present if name not in wanted and owner_of(name) in self._remaining]
         # a departing organization's Jobs use its first orderer, so that orderer is removed last
         return changes + [(name, False) for name in reversed(present) if owner_of(name) not in self._remaining]
+
+    def _is_missing(self, channel: str, name: str) -> bool:
+        """Return whether a member or consenter was removed manually, and no unfinished update adds it already."""
+        organization, _, orderer = name.partition("/")
+        open_subjects = {update.subject for update in self.updates if update.state != "done"}
+        return (channel, name) in self._missing and (channel, organization, orderer) not in open_subjects
 
     def _choose_signers(self, voters: Sequence[str]) -> tuple[str, ...]:
         """Return a majority of the voters, or all who can sign if there are too few."""

@@ -12,7 +12,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.channel_members import Update, name_list
 from bevel_tui.platforms.fabric.definitions.committed import list_places
 from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met, is_custom_rule
-from bevel_tui.platforms.fabric.history import ChannelHistory, read_facts, read_policies
+from bevel_tui.platforms.fabric.history import ChannelHistory, list_established_channels, read_facts, read_policies
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_all_participants
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.records.effects import CONTRACT, Effect, make_effect
@@ -24,9 +24,7 @@ ENDORSERS = "endorsers/"
 
 def is_established(recorded_state: PermanentFacts, channel: str) -> bool:
     """Return whether a channel was part of a complete deployment, so that it may have been changed since."""
-    facts = read_facts(recorded_state)
-    has_completed = recorded_state.is_complete or recorded_state.completed is not None
-    return has_completed and channel in facts.participants and channel not in facts.new_channels
+    return channel in list_established_channels(recorded_state)
 
 
 def list_member_changes(planned: ChannelHistory, channel: str) -> list[Update]:

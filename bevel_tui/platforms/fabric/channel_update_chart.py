@@ -76,6 +76,8 @@ def _find_subject(chart: FabricChart) -> str:
         return "partner"
     if chart.text("update.batch"):
         return "batch"
+    if chart.text("update.addresses"):
+        return "addresses"
     if chart.text("update.orderer"):
         return "orderer"
     return "group" if chart.text("update.leaver") else "member"
@@ -118,6 +120,8 @@ def _list_variables(chart: FabricChart) -> dict[str, str]:
         "CORE_PEER_TLS_ENABLED": "true",
         "CORE_PEER_TLS_ROOTCERT_FILE": "/crypto/msp/tlscacerts/tlsca.crt",
     }
+    if chart.text("update.addresses"):
+        variables |= {"ADDRESS_PATH": chart.text("update.path"), "ADDRESSES": chart.text("update.addresses")}
     if chart.on("update.joins") and not orderer:
         host, _, port = chart.text("update.anchor").partition(":")
         variables |= {"DEFINITION": chart.text("update.definition"), "ANCHOR_HOST": host, "ANCHOR_PORT": port}

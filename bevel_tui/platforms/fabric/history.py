@@ -27,10 +27,18 @@ from bevel_tui.platforms.fabric.channel_members import (
     owner_of,
     withdraw_update,
 )
+from bevel_tui.platforms.fabric.configuration.outside_changes import OutsideChanges, find_outside_changes
 from bevel_tui.platforms.fabric.definitions import committed
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, State
 from bevel_tui.platforms.fabric.definitions.policies import DEFAULT_POLICIES
-from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_custom_msp_ids, list_partners, releases_by_role
+from bevel_tui.platforms.fabric.names import (
+    channels,
+    find_msp_id,
+    has_system_channel,
+    list_custom_msp_ids,
+    list_partners,
+    releases_by_role,
+)
 from bevel_tui.records.network import Network, Organization
 
 Releases = Mapping[str, Installed]
@@ -57,6 +65,8 @@ class ChannelHistory:
     #: like `list_custom_msp_ids`, but including departed organizations, whose IDs are needed by the updates that remove
     #: them
     msp_ids: Mapping[str, str] = field(default_factory=dict)
+    #: the settings that deployments have restored; see `OutsideChanges.restored`
+    restored: Mapping[str, int] = field(default_factory=dict)
 
     def list_members(self, channel: str) -> tuple[str, ...]:
         """Return the organizations in a channel's configuration."""
@@ -124,6 +134,7 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
     names = {organization.name for organization in network.organizations}
     present = names | list_partners(network).keys()
     msp_ids = {name: msp for name, msp in facts.msp_ids.items() if name not in present} | list_custom_msp_ids(network)
+    outside_changes = compare_with_ledger(recorded_state, network)
     planner = UpdatePlanner(
         network,
         _drop_departed_signers(facts.updates, names),
@@ -132,6 +143,7 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
         used_numbers=facts.used_numbers,
         manual_changes=find_manual_changes(recorded_state, network),
         msp_ids=msp_ids,
+        missing=outside_changes.missing,
     )
     planner.plan_partner_removals(facts.participants)
     planner.plan_members(facts.participants)
@@ -145,12 +157,38 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
         {**wanted, **facts.participants},
         {**dict.fromkeys(wanted, list_orderers(network)), **facts.consenters},
         tuple(planner.updates),
-        committed.plan_definitions(facts.definitions, network),
+        committed.plan_definitions(facts.definitions, network, outside_changes.sequences),
         {**facts.new_channels, **new_channels},
         used_numbers,
         msp_ids=msp_ids,
+        restored={**facts.restored, **outside_changes.restored},
     )
     return ledger, planner
+
+
+def list_established_channels(recorded_state: PermanentFacts) -> set[str]:
+    """Return the channels that were part of a complete deployment, so that they may have been changed since."""
+    facts = read_facts(recorded_state)
+    has_completed = recorded_state.is_complete or recorded_state.completed is not None
+    return facts.participants.keys() - facts.new_channels.keys() if has_completed else set()
+
+
+def can_compare_settings(recorded_state: PermanentFacts) -> bool:
+    """Return whether the ledger can report settings that a deployment has made. See `History`."""
+    return not has_system_channel(recorded_state.founding) and bool(list_established_channels(recorded_state))
+
+
+def has_outside_changes(recorded_state: PermanentFacts, network: Network) -> bool:
+    """Return whether the ledger's lists show a change that concerns a deployment of `network`. See `History`."""
+    return compare_with_ledger(recorded_state, network) != OutsideChanges()
+
+
+def compare_with_ledger(recorded_state: PermanentFacts, network: Network) -> OutsideChanges:
+    """Return what a deployment of `network` does about changes to its values on the ledger, if that has been read."""
+    if not recorded_state.listed.members:
+        return OutsideChanges()
+    definitions = read_facts(recorded_state).definitions
+    return find_outside_changes(recorded_state, definitions, list_established_channels(recorded_state), network)
 
 
 def find_manual_changes(recorded_state: PermanentFacts, network: Network) -> dict[str, ManualChanges]:
@@ -372,7 +410,7 @@ def _read_creation_progress(recorded_state: PermanentFacts, releases: Releases, 
 def grew(recorded_state: PermanentFacts) -> bool:
     """Return whether member organizations need this history, because the preset no longer describes the network fully."""
     ledger = get_channel_history(recorded_state)
-    return bool(ledger.updates) or any(definition.first > 1 for definition in ledger.definitions.values())
+    return bool(ledger.updates) or any(definition.first != 1 for definition in ledger.definitions.values())
 
 
 def to_data(ledger: ChannelHistory) -> dict[str, str]:
@@ -389,6 +427,7 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
         "new_channels": ledger.new_channels,
         "used_numbers": ledger.used_numbers,
         **({"msp_ids": ledger.msp_ids} if ledger.msp_ids else {}),
+        **({"restored": ledger.restored} if ledger.restored else {}),
         **({"shared_definitions": shared} if shared else {}),
         **({"partner_updates": partners} if partners else {}),
     }
@@ -466,6 +505,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
         facts["new_channels"],
         facts["used_numbers"],
         msp_ids=facts.get("msp_ids", {}),
+        restored=facts.get("restored", {}),
     )
 
 

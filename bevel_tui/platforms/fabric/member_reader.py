@@ -8,19 +8,27 @@ msp/msp_config.proto].
 from __future__ import annotations
 
 import contextlib
+import secrets
+import time
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
-from bevel_tui.platforms.fabric.channel_members import name_list, name_msp_list
+from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition_list, name_list, name_msp_list
+from bevel_tui.platforms.fabric.configuration.channel_settings import decode_config
+from bevel_tui.platforms.fabric.configuration.definition_settings import list_definition_settings
+from bevel_tui.platforms.fabric.configuration.preset_differences import list_owners
 from bevel_tui.platforms.fabric.contracts.gateway import PeerGateway, open_gateway, query_definitions
 from bevel_tui.platforms.fabric.definitions.ledger_messages import (
+    LedgerDefinition,
     read_channel_policy,
+    read_definitions,
 )
-from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal
+from bevel_tui.platforms.fabric.gateway_messages import EVALUATE, ChaincodeProposal, make_proposal_request
 from bevel_tui.platforms.fabric.members import hash_public_key
 from bevel_tui.platforms.fabric.msp import CHANNEL_PARTS, Msp
-from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, list_partners
+from bevel_tui.platforms.fabric.names import chaincodes, channels, fabric_roles, has_system_channel, list_partners
 from bevel_tui.protobuf import read_bytes, read_fields, read_text
+from bevel_tui.reachability.protocols.grpc_call import GrpcError
 from bevel_tui.records.errors import BevelError
 
 if TYPE_CHECKING:
@@ -31,6 +39,7 @@ if TYPE_CHECKING:
 _GROUPS = 2
 _VALUES = 3
 _POLICIES = 4
+_DEFINITION_SECONDS = 3.0
 
 
 async def read_members(network: Network, access: ContractAccess) -> dict[str, dict[str, str]]:
@@ -55,18 +64,39 @@ async def read_members(network: Network, access: ContractAccess) -> dict[str, di
 
 
 async def _read_channel(network: Network, gateway: PeerGateway, channel: str) -> dict[str, dict[str, str]]:
-    lists = await query_lists(gateway, channel)
+    config = await _query_config(gateway, channel)
+    lists = read_lists(channel, config)
+    decoded = decode_config(config, list_owners(network))
+    lists[name_list(channel, "settings")] = {**decoded.values, SEQUENCE: str(decoded.sequence)}
+    definitions = []
     if list_partners(network, channel):
         definitions = await query_definitions(gateway, channel)
         lists[name_list(channel, "chaincodes")] = {one.name: " ".join(sorted(one.list_msps())) for one in definitions}
+    elif any(channel in chaincode.channels for chaincode in chaincodes(network)):
+        definitions = await _try_definitions(gateway, channel)
+    for definition in definitions:
+        values = {key: setting.value for key, setting in list_definition_settings(definition).items()}
+        lists[name_definition_list(channel, definition.name)] = {**values, SEQUENCE: str(definition.sequence)}
     return lists
+
+
+async def _try_definitions(gateway: PeerGateway, channel: str) -> list[LedgerDefinition]:
+    """Return a channel's definitions, or none if the peer refuses or is slow. Unlike the members, they need its database."""
+    proposal = ChaincodeProposal(channel, "_lifecycle", ("QueryChaincodeDefinitions", b""))
+    _, request = make_proposal_request(proposal, gateway.signer, secrets.token_bytes(24), int(time.time()))
+    try:
+        return read_definitions(read_bytes(await gateway.connection.call(EVALUATE, request, _DEFINITION_SECONDS), 1, 3))
+    except GrpcError:
+        return []
+
+
+async def _query_config(gateway: PeerGateway, channel: str) -> bytes:
+    return await gateway.evaluate(ChaincodeProposal(channel, "cscc", ("GetChannelConfig", channel)))
 
 
 async def query_lists(gateway: PeerGateway, channel: str) -> dict[str, dict[str, str]]:
     """Return `read_lists` for a channel's current configuration. Raise BevelError if the peer refuses."""
-    return read_lists(
-        channel, await gateway.evaluate(ChaincodeProposal(channel, "cscc", ("GetChannelConfig", channel)))
-    )
+    return read_lists(channel, await _query_config(gateway, channel))
 
 
 def _has_usable_peer(organization: Organization, access: ContractAccess) -> bool:

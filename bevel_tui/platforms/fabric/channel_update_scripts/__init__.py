@@ -13,12 +13,12 @@ def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "memb
     """Return the script for one organization's Job.
 
     The first Job `makes` the update, the last one `submits` it, and the others only sign. `subject` is ``member``,
-    ``orderer``, ``batch``, ``group`` (for an orderer whose organization is leaving), ``partner`` (for the admission of
+    ``orderer``, ``batch``, ``addresses``, ``group`` (for an orderer whose organization is leaving), ``partner`` (for the admission of
     an external organization), or ``spent`` (see `Update.is_spent`).
     """
     if subject == "spent":
         return read_script(__file__, "spent.sh")
-    if subject == "batch":
+    if subject in ("batch", "addresses"):
         change = "changes"
     elif joins:
         change = "joins"

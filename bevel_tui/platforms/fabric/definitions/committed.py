@@ -28,7 +28,8 @@ class Definition:
 
     - `sequence`: the preset's current sequence number, or 0 for a chaincode with `source`, whose Jobs query the ledger
       for it.
-    - `first`: the preset's sequence number when the chaincode was first defined on this channel.
+    - `first`: the preset's sequence number that corresponds to the channel's number 1. It decreases with each definition
+      that was committed without bevel-tui.
     - `version`: empty if only the sequence numbers are known.
     - `package`: what the peers installed this version from, or empty if unknown.
     - `init`: the initialization call that was made, or empty if unknown.
@@ -50,6 +51,13 @@ class Definition:
     def content(self) -> tuple[object, ...]:
         """The fields that are stored on the channel. Changing any of them requires a new sequence number."""
         return self.sequence, self.version, (self.endorsement or "").replace(" ", ""), self.collections, self.needs_init
+
+    @property
+    def ledger_sequence(self) -> int:
+        """The definition's number on its channel, or 0 if its Jobs query the ledger for it."""
+        if not self.sequence and self.first == 1:
+            return 0
+        return (self.sequence or 1) - self.first + 1
 
     @property
     def committed(self) -> Definition | None:
@@ -90,8 +98,11 @@ def _describe_package(chaincode: Chaincode) -> str:
     return (chaincode.external and chaincode.external.address) or "a server in the cluster"
 
 
-def plan_definitions(recorded: Definitions, network: Network) -> dict[str, Definition]:
-    """Return the definitions to record for a deployment of `network`."""
+def plan_definitions(recorded: Definitions, network: Network, sequences: Mapping[str, int]) -> dict[str, Definition]:
+    """Return the definitions to record for a deployment of `network`.
+
+    `sequences` holds the numbers that the ledger requires where they don't follow from the record.
+    """
     counted_names = {place.partition("/")[0] for place, known in recorded.items() if known.sequence}
     definitions = dict(recorded)
     for place, chaincode in list_places(network):
@@ -100,10 +111,12 @@ def plan_definitions(recorded: Definitions, network: Network) -> dict[str, Defin
             definitions[place] = define(chaincode, chaincode.sequence if chaincode.name in counted_names else 1)
             continue
         wanted = define(chaincode, known.first)
-        if wanted.content == known.content:
+        if place in sequences:
+            definitions[place] = replace(wanted, first=chaincode.sequence - sequences[place] + 1, replaces=known)
+        elif wanted.content == known.content:
             definitions[place] = replace(wanted, state=known.state, replaces=known.replaces)
         else:
-            definitions[place] = replace(wanted, replaces=known)
+            definitions[place] = replace(wanted, first=wanted.first if wanted.sequence else 1, replaces=known)
     return definitions
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from bevel_tui.platforms.fabric.definitions.policies import CUSTOM_RULE, IMPLICIT_RULES, NUMBERED_ROLES, list_named_msps
@@ -27,6 +27,9 @@ class LedgerDefinition:
     needs_init: bool
     policy: dict[str, str]
     collections: list[dict[str, Any]]
+    plugins: tuple[str, str] = ("escc", "vscc")
+    #: the MSP IDs that have approved it; only the query for a single chaincode reports them
+    approvers: tuple[str, ...] = ()
 
     def list_policies(self) -> list[str]:
         """Return its signature policies, including those of its collections."""
@@ -78,17 +81,35 @@ def _format_rule(rule: bytes, principals: Sequence[str]) -> str:
 def read_definitions(result: bytes) -> list[LedgerDefinition]:
     """Decode a QueryChaincodeDefinitionsResult message. The names are safe to use in file names."""
     return [
-        LedgerDefinition(
-            read_text(message, 1),
-            read_text(message, 3),
-            read_number(message, 2),
-            bool(read_number(message, 8)),
-            _read_application_policy(read_bytes(message, 6)),
-            [_read_collection(read_bytes(one, 1)) for one in read_fields(read_bytes(message, 7)).get(1, ())],
-        )
+        _read_definition(read_text(message, 1), message, first=2)
         for message in sorted(read_fields(result).get(1, ()))
         if re.fullmatch(r"[A-Za-z0-9_-]+", read_text(message, 1))
     ]
+
+
+def read_committed_definition(name: str, result: bytes) -> LedgerDefinition:
+    """Decode a QueryChaincodeDefinitionResult message."""
+    approvers = (read_text(entry, 1) for entry in read_fields(result).get(8, ()) if read_number(entry, 2))
+    return replace(_read_definition(name, result), approvers=tuple(sorted(approvers)))
+
+
+def read_approved_definition(name: str, result: bytes) -> LedgerDefinition:
+    """Decode a QueryApprovedChaincodeDefinitionResult message."""
+    return _read_definition(name, result)
+
+
+def _read_definition(name: str, message: bytes, first: int = 1) -> LedgerDefinition:
+    """Decode the fields that the lifecycle's results share. `first` is the field number of the sequence."""
+    collections = read_fields(read_bytes(message, first + 5)).get(1, ())
+    return LedgerDefinition(
+        name,
+        read_text(message, first + 1),
+        read_number(message, first),
+        bool(read_number(message, first + 6)),
+        _read_application_policy(read_bytes(message, first + 4)),
+        [_read_collection(read_bytes(one, 1)) for one in collections],
+        (read_text(message, first + 2), read_text(message, first + 3)),
+    )
 
 
 def _read_application_policy(policy: bytes) -> dict[str, str]:

@@ -27,6 +27,8 @@ from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.step_ids import namespace_id, release_id
 from bevel_tui.platforms.fabric import channel_update_chart
 from bevel_tui.platforms.fabric.channel_members import Update
+from bevel_tui.platforms.fabric.configuration.outside_changes import BATCH
+from bevel_tui.platforms.fabric.configuration.preset_differences import list_preset_addresses
 from bevel_tui.platforms.fabric.history import get_channel_history
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_custom_msp_ids, list_partners
 from bevel_tui.platforms.fabric.settings import Batch
@@ -45,6 +47,14 @@ class BatchUpdate(Update):
     """An update of a channel's batch settings. It is not recorded, because its number is derived from the settings."""
 
     batch: Batch = Batch()  # noqa: RUF009 - immutable
+
+
+@dataclass(frozen=True, slots=True)
+class AddressUpdate(Update):
+    """An update that restores an organization's anchor peers or orderer endpoints. `key` names the setting."""
+
+    key: str = ""
+    addresses: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,7 +132,7 @@ class Signatures(FabricView):
 
     def _list_own_needs(self, update: Update, signer: Organization, *, makes: bool) -> list[str]:
         """Return the IDs of the signer's own steps that its Job must wait for."""
-        if isinstance(update, BatchUpdate):
+        if isinstance(update, BatchUpdate | AddressUpdate):
             # the update needs a leader, and a successful peer join proves that the channel has one
             joins = self.of_role(signer, "join")
             return [self.step_id(signer, join.name) for join in joins if join.channel == update.channel]
@@ -136,6 +146,8 @@ class Signatures(FabricView):
             return self._describe_partner(update)
         if isinstance(update, BatchUpdate):
             return {"batch": _format_batch(update.batch)}
+        if isinstance(update, AddressUpdate):
+            return _format_addresses(update)
         if update.orderer and is_leaving:
             return {"leaver": update.orderer}
         owner = self.organization(update.organization)
@@ -369,6 +381,8 @@ def describe_update(update: Update) -> str:
     if isinstance(update, BatchUpdate):
         settings = ", ".join(f"{name} {value}" for name, value in update.batch if value is not None)
         return f"channel {update.channel} gets the batch settings {settings}, signed by {signers}"
+    if isinstance(update, AddressUpdate):
+        return f"channel {update.channel} lists {', '.join(update.addresses)} again, signed by {signers}"
     verb = "joins" if update.joins else "leaves"
     if update.orderer:
         return f"{update.organization}/{update.orderer} {verb} the orderers of {update.channel}, signed by {signers}"
@@ -384,8 +398,11 @@ def add_update_steps(network: Network, recorded_state: PermanentFacts, planned: 
     )
 
 
-def plan_batch_updates(network: Network, planned: Sequence[Step]) -> list[Step]:
-    """Return the steps that apply the channels' batch settings, signed by a majority of the orderer organizations."""
+def plan_batch_updates(network: Network, planned: Sequence[Step], restored: Mapping[str, int]) -> list[Step]:
+    """Return the steps that apply the channels' batch settings, signed by a majority of the orderer organizations.
+
+    `restored` is that of the `ChannelHistory`.
+    """
     signatures = Signatures(network)
     owners = tuple(organization.name for organization in signatures.orderers)
     signers = owners[: count_majority(len(owners))]
@@ -393,11 +410,52 @@ def plan_batch_updates(network: Network, planned: Sequence[Step]) -> list[Step]:
     for channel in channels(network):
         if channel.batch is None or channel.batch == Batch():
             continue
-        # high enough not to collide with the numbers of other updates
-        number = 10**7 + zlib.crc32(_format_batch(channel.batch).encode()) % (9 * 10**7)
+        number = _derive_number(f"{_format_batch(channel.batch)}{restored.get(f'{channel.name}/{BATCH}', '')}")
         update = BatchUpdate(channel.name, number, signers[0], joins=False, signers=signers, batch=channel.batch)
         steps += signatures.update(update, None, planned, None)
     return steps
+
+
+def plan_address_updates(network: Network, planned: Sequence[Step], restored: Mapping[str, int]) -> list[Step]:
+    """Return the steps that restore anchor peers and orderer endpoints. Each organization signs for its own."""
+    steps: list[Step] = []
+    for channel in channels(network) if restored else ():
+        for key, (organization, addresses) in list_preset_addresses(network, channel.name).items():
+            sequence = restored.get(f"{channel.name}/{key}")
+            if sequence is not None:
+                name = organization.name
+                number = _derive_number(f"{key}{sequence}")
+                update = AddressUpdate(channel.name, number, name, False, (name,), key=key, addresses=tuple(addresses))
+                steps += Signatures(network).update(update, None, planned, None)
+    return steps
+
+
+def wait_for_restorations(steps: Sequence[Step], updates: Sequence[Step], restored: Mapping[str, int]) -> list[Step]:
+    """Make approvals wait for the `updates` of a channel with restored settings, without which no block may arrive."""
+    names = {key.partition("/")[0] for key in restored}
+    waiting = list(steps)
+    for update in updates:
+        if isinstance(update, ReleaseStep) and update.values["update"]["submits"]:
+            channel = update.values["update"]["channel"]
+            waiting = (
+                [_wait_for_removals(step, {channel: update.id}) for step in waiting] if channel in names else waiting
+            )
+    return waiting
+
+
+def _derive_number(text: str) -> int:
+    """Return a number for an update that is high enough not to collide with those of the recorded updates."""
+    return 10**7 + zlib.crc32(text.encode()) % (9 * 10**7)
+
+
+def _format_addresses(update: AddressUpdate) -> dict[str, object]:
+    """Format the path of the value in a channel's configuration, and its content, as JSON."""
+    group, msp, name = update.key.split("/")
+    value: dict[str, object] = {"addresses": update.addresses}
+    if name == "AnchorPeers":
+        peers = (address.rpartition(":") for address in update.addresses)
+        value = {"anchor_peers": [{"host": host, "port": int(port)} for host, _, port in peers]}
+    return {"path": json.dumps(["groups", group, "groups", msp, "values", name]), "addresses": json.dumps(value)}
 
 
 def _format_batch(batch: Batch) -> str:

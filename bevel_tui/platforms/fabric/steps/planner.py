@@ -17,7 +17,12 @@ from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS
 from bevel_tui.platforms.fabric.history import after
 from bevel_tui.platforms.fabric.names import list_partners
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
-from bevel_tui.platforms.fabric.steps.channel_updates import add_update_steps, plan_batch_updates
+from bevel_tui.platforms.fabric.steps.channel_updates import (
+    add_update_steps,
+    plan_address_updates,
+    plan_batch_updates,
+    wait_for_restorations,
+)
 from bevel_tui.platforms.fabric.steps.channels import ChannelPlanner
 from bevel_tui.platforms.fabric.steps.organizations import Organizations
 from bevel_tui.records.network import Network
@@ -39,22 +44,28 @@ def steps(network: Network, ports: Mapping[tuple[str, str, str], int] | None = N
 
     `ports` is unused, because the gateways route all connections by hostname.
     """
-    planned = plan_without_updates(network)
+    planned = plan_without_updates(network, {})
     if not list_partners(network):
         return planned
     history = after(PermanentFacts(network, network), network)
     return tuple(add_update_steps(network, PermanentFacts(network, network, ledger=history), planned))
 
 
-def plan_without_updates(network: Network) -> tuple[Step, ...]:
-    """Return the steps of a new network, except for the channel updates that admit its external organizations."""
+def plan_without_updates(network: Network, restored: Mapping[str, int]) -> tuple[Step, ...]:
+    """Return the steps of a new network, except for the channel updates that admit its external organizations.
+
+    `restored` is that of the `ChannelHistory`.
+    """
     organizations = Organizations(network)
     planned = [step for organization in network.organizations for step in organizations.steps(organization)]
     channel_steps = ChannelPlanner(network).steps()
+    updates = plan_batch_updates(network, channel_steps, restored) + plan_address_updates(
+        network, channel_steps, restored
+    )
     return (
         *planned,
         *channel_steps,
-        *plan_batch_updates(network, channel_steps),
-        *Chaincodes(network).steps(),
+        *updates,
+        *wait_for_restorations(Chaincodes(network).steps(), updates, restored),
         *monitoring.plan_steps(network, planned),
     )

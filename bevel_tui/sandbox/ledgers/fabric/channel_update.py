@@ -38,6 +38,10 @@ async def update(context: PodContext) -> None:
         await _store_update(context, NOTHING)
         return
     channel = await fetch_simulated_channel(context, context.files.get("/crypto/msp/cacerts/ca.crt", b""))
+    if "ADDRESS_PATH" in context.env:
+        _restore_addresses(context, channel)
+        await _store_update(context, NOTHING)
+        return
     orderer = f"{context.env['ORDERER_HOST']}:{context.env['ORDERER_PORT']}" if "ORDERER_HOST" in context.env else ""
     removed_orderer = context.env.get("ORDERER_NAME", "")
     if removed_orderer:
@@ -70,6 +74,20 @@ async def update(context: PodContext) -> None:
     else:
         context.log(f"{context.env.get('CORE_PEER_LOCALMSPID')} has signed the update of {name}.")
     await _store_update(context, base64.b64encode(json.dumps(document, sort_keys=True).encode()).decode())
+
+
+def _restore_addresses(context: PodContext, channel: SimulatedChannel) -> None:
+    """Set an organization's anchor peers or orderer endpoints, for which its own signature is enough."""
+    _, group, _, member, _, name = json.loads(context.env["ADDRESS_PATH"])
+    value = json.loads(context.env["ADDRESSES"])
+    addresses = value.get("addresses") or [f"{peer['host']}:{peer['port']}" for peer in value["anchor_peers"]]
+    key = f"{group}/{member}/{name}"
+    if channel.addresses.get(key) == addresses or (group == "Application" and member not in channel.members):
+        context.log(f"Nothing to do: {channel.name} has these addresses already, or does not have {member}.")
+        return
+    channel.addresses[key] = addresses
+    write_configuration(context, channel, [key], [member])
+    context.log(f"Successfully submitted channel update\nChannel {channel.name} is updated.")
 
 
 def _make_change(context: PodContext, member: str, orderer: str, received: dict[str, Any] | None) -> dict[str, Any]:
@@ -166,9 +184,10 @@ def _apply_update(channel: SimulatedChannel, document: dict[str, Any]) -> list[s
         channel.members[member] = document["admin"]
         channel.authority_keys[member] = document["authority"]
         channel.authorities[member] = document["ca"]
-        channel.anchors.add(document["anchor"].partition(":")[0])
+        channel.addresses[f"Application/{member}/AnchorPeers"] = [document["anchor"]]
     else:
         del channel.members[member]
+        channel.addresses.pop(f"Application/{member}/AnchorPeers", None)
         channel.partners.pop(member, None)
         channel.revocations.pop(member, None)
         channel.authority_keys.pop(member, None)
@@ -176,8 +195,11 @@ def _apply_update(channel: SimulatedChannel, document: dict[str, Any]) -> list[s
 
 
 def _update_consenters(channel: SimulatedChannel, document: dict[str, Any]) -> None:
+    key = f"Orderer/{document['member']}/Endpoints"
+    channel.addresses[key] = [address for address in channel.addresses.get(key, ()) if address != document["orderer"]]
     if document["joins"]:
         channel.consenters[document["orderer"]] = document["certificate"]
+        channel.addresses[key].append(document["orderer"])
         return
     channel.orderers.discard(channel.consenters.pop(document["orderer"]))
     zone = document["orderer"].partition(".")[2]

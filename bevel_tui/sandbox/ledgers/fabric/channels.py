@@ -128,7 +128,7 @@ async def anchor(context: PodContext) -> None:
     host = context.env.get("CORE_PEER_ADDRESS", "").partition(":")[0]
     member = context.env.get("CORE_PEER_LOCALMSPID", "")
     if host not in channel.anchors:
-        channel.anchors.add(host)
+        channel.addresses[f"Application/{member}/AnchorPeers"] = [context.env.get("CORE_PEER_ADDRESS", "")]
         signer = await context.read_value("Secret", "admin-msp", "signcerts", quiet=True)
         write_configuration(context, channel, [f"Application/{member}/AnchorPeers"], [member], signer)
     context.log("Successfully submitted channel update")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping
+from typing import Any
 
 from bevel_tui.platforms.fabric.definitions.policies import (
     IMPLICIT_RULES,
@@ -13,44 +14,73 @@ from bevel_tui.platforms.fabric.definitions.policies import (
     parse_policy,
 )
 from bevel_tui.protobuf import encode
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition
 from bevel_tui.sandbox.workloads.shared_state import World
 
 _COLLECTION_FIELDS = ("requiredPeerCount", "maxPeerCount", "blockToLive", "memberOnlyRead", "memberOnlyWrite")
+#: [fabric-genesis/files/configtx_2_5.tpl]
+_BATCH_SIZES = {"max_message_count": 10, "absolute_max_bytes": 98 << 20, "preferred_max_bytes": 1 << 20}
+_DEFAULT_BATCH: dict[str, Any] = {"timeout": "2s", **_BATCH_SIZES}
+_ACCESS_POLICIES = {"Readers": "ANY Readers", "Writers": "ANY Writers"}
+#: the type of a configuration transaction
+CONFIG = 1
 
 
 def encode_config(world: World, channel: SimulatedChannel) -> bytes:
-    """Encode a channel's organizations, consenters and policies as a Config message."""
-    consensus = encode_consensus_type(world.ledger(Ledgers), channel.consenters)
+    """Encode a channel's configuration as a Config message."""
+    consensus = encode_consensus_type(world.ledger(Ledgers), channel.consenters, channel.is_in_maintenance)
     ordering = (msp for msp in channel.block["orderer"] if msp not in channel.removed_orderer_msps)
-    policies = [
-        (4, encode((1, name), (2, encode((2, _encode_policy(text)))))) for name, text in channel.policies.items()
-    ]
-    groups = {
-        "Application": encode(*_encode_organizations(channel, channel.members), *policies),
-        "Orderer": encode(*_encode_organizations(channel, ordering), (3, consensus)),
-    }
-    channel_group = encode(*((2, encode((1, name), (2, group))) for name, group in groups.items()))
-    return encode((1, channel.sequence), (2, channel_group))
+    batch = _DEFAULT_BATCH | channel.batch
+    sizes = encode(*((number, batch[key]) for number, key in enumerate(_BATCH_SIZES, start=1)))
+    application = (
+        *_encode_organizations(channel, "Application", channel.members),
+        *_encode_policies(_ACCESS_POLICIES | channel.policies),
+    )
+    orderer = (
+        *_encode_organizations(channel, "Orderer", ordering),
+        (3, consensus),
+        _encode_value("BatchSize", sizes),
+        _encode_value("BatchTimeout", encode((1, batch["timeout"]))),
+        *_encode_policies(_ACCESS_POLICIES | {"BlockValidation": "ANY Writers"}),
+    )
+    groups = {"Application": encode(*application), "Orderer": encode(*orderer)}
+    subgroups = ((2, encode((1, name), (2, group))) for name, group in groups.items())
+    updates = sum(block.transaction["type"] == CONFIG for block in channel.blocks)
+    return encode((1, updates), (2, encode(*subgroups, *_encode_policies(_ACCESS_POLICIES))))
 
 
-def encode_consensus_type(ledgers: Ledgers, consenters: Mapping[str, str]) -> bytes:
+def _encode_value(name: str, value: bytes) -> tuple[int, bytes]:
+    return 3, encode((1, name), (2, encode((2, value))))
+
+
+def _encode_policies(policies: Mapping[str, str]) -> list[tuple[int, bytes]]:
+    return [(4, encode((1, name), (2, encode((2, _encode_policy(text)))))) for name, text in policies.items()]
+
+
+def encode_consensus_type(ledgers: Ledgers, consenters: Mapping[str, str], is_in_maintenance: bool = False) -> bytes:
     """Encode the entry of the Orderer group's values that lists the consenters, given as keys by address."""
     entries = []
     for address, key in consenters.items():
         host, _, port = address.rpartition(":")
         certificate = ledgers.certificates.get(key, b"")
         entries.append((1, encode((1, host), (2, int(port)), (3, certificate), (4, certificate))))
-    return encode((1, "ConsensusType"), (2, encode((2, encode((1, "etcdraft"), (2, encode(*entries)))))))
+    return _encode_value("ConsensusType", encode((1, "etcdraft"), (2, encode(*entries)), (3, is_in_maintenance)))[1]
 
 
-def _encode_organizations(channel: SimulatedChannel, ids: Iterable[str]) -> list[tuple[int, bytes]]:
+def _encode_organizations(channel: SimulatedChannel, group: str, ids: Iterable[str]) -> list[tuple[int, bytes]]:
     groups = []
     for msp in ids:
         files = channel.partners[msp].files if msp in channel.partners else {}
         config = encode((1, msp), *((part.number, pem) for part in files for pem in files[part]))
-        value = encode((1, "MSP"), (2, encode((2, encode((2, config))))))
-        groups.append((2, encode((1, msp), (2, encode((3, value))))))
+        values = [_encode_value("MSP", encode((2, config)))]
+        if addresses := channel.addresses.get(f"{group}/{msp}/Endpoints"):
+            values.append(_encode_value("Endpoints", encode(*((1, address) for address in addresses))))
+        if addresses := channel.addresses.get(f"{group}/{msp}/AnchorPeers"):
+            peers = (address.rpartition(":") for address in addresses)
+            anchors = encode(*((1, encode((1, host), (2, int(port)))) for host, _, port in peers))
+            values.append(_encode_value("AnchorPeers", anchors))
+        policies = _encode_policies(dict.fromkeys(("Readers", "Writers", "Endorsement"), f"OR('{msp}.member')"))
+        groups.append((2, encode((1, msp), (2, encode(*values, *policies)))))
     return groups
 
 
@@ -76,15 +106,18 @@ def _encode_signature_policy(text: str) -> bytes:
 
 def encode_definitions(channel: SimulatedChannel) -> bytes:
     """Encode the committed chaincodes as a QueryChaincodeDefinitionsResult message."""
-    result = b""
-    for name, definition in channel.committed.items():
-        policy = encode((2, "/Channel/Application/Endorsement"))
-        if definition.policy:
-            policy = encode((1, _encode_signature_policy(definition.policy)))
-        message = encode((1, name), (2, definition.sequence), (3, definition.version), (4, "escc"), (5, "vscc"))
-        message += encode((6, policy), (7, _encode_collections(definition.collections)), (8, definition.init_required))
-        result += encode((1, message))
-    return result
+    messages = (encode((1, name)) + encode_definition(one, first=2) for name, one in channel.committed.items())
+    return encode(*((1, message) for message in messages))
+
+
+def encode_definition(definition: SimulatedDefinition, first: int = 1) -> bytes:
+    """Encode the fields that the lifecycle's results share. `first` is the field number of the sequence."""
+    policy = encode((2, "/Channel/Application/Endorsement"))
+    if definition.policy:
+        policy = encode((1, _encode_signature_policy(definition.policy)))
+    collections = _encode_collections(definition.collections)
+    values = (definition.sequence, definition.version, "escc", "vscc", policy, collections, definition.init_required)
+    return encode(*enumerate(values, start=first))
 
 
 def _encode_collections(text: str) -> bytes:

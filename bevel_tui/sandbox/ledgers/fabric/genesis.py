@@ -217,7 +217,9 @@ def _make_block(
                 f"for consenter {consenter['Host']}:{consenter['Port']}: open {consenter['ServerTLSCert']}: "
                 "no such file or directory"
             )
-        block_consenters.append({"host": consenter["Host"], "port": consenter["Port"], "certificate": certificate})
+        msp = next((name for name in orderers if match and owners[name] == match.group(1)), "")
+        address = {"host": consenter["Host"], "port": consenter["Port"]}
+        block_consenters.append({**address, "certificate": certificate, "msp": msp})
     return {
         "simulated": True,
         "channel": channel,

@@ -22,7 +22,8 @@ from bevel_tui.sandbox.clock import timestamp
 #: The fields of a `SimulatedChannel` that its blocks determine.
 _LEDGER_STATE = (
     *("members", "consenters", "removed_orderer_msps", "authorities", "authority_keys", "administrators"),
-    *("revocations", "partners", "policies", "sequence", "batch", "anchors", "approvals", "committed", "initialized"),
+    *("revocations", "partners", "policies", "sequence", "batch", "approvals", "committed", "initialized"),
+    *("addresses", "is_in_maintenance"),
 )
 
 
@@ -118,7 +119,9 @@ class SimulatedChannel:
     batch: dict[str, Any] = field(default_factory=dict)
     orderers: set[str] = field(default_factory=set)
     peers: set[str] = field(default_factory=set)
-    anchors: set[str] = field(default_factory=set)
+    #: The anchor peers and orderer endpoints, by keys such as ``Application/carrierMSP/AnchorPeers``.
+    addresses: dict[str, list[str]] = field(init=False)
+    is_in_maintenance: bool = False
     #: The definition that each MSP has approved, keyed by chaincode and sequence.
     approvals: dict[tuple[str, int], dict[str, SimulatedDefinition]] = field(default_factory=dict)
     committed: dict[str, SimulatedDefinition] = field(default_factory=dict)
@@ -146,6 +149,9 @@ class SimulatedChannel:
         self.genesis = hashlib.sha256(json.dumps(self.block, sort_keys=True).encode()).digest()
         known = self.block.get("organizations") or {}
         self.consenters = {f"{c['host']}:{c['port']}": c["certificate"] for c in self.block["consenters"]}
+        self.addresses = {}
+        for consenter, address in zip(self.block["consenters"], self.consenters, strict=False):
+            self.addresses.setdefault(f"Orderer/{consenter.get('msp')}/Endpoints", []).append(address)
         self.authorities = {name: str(one.get("ca") or "") for name, one in known.items()}
         self.authority_keys = {name: str(one.get("authority") or "") for name, one in known.items()}
         self.members = {name: known.get(name, {}).get("admin", "") for name in self.block["application"]}
@@ -161,6 +167,12 @@ class SimulatedChannel:
         return str(self.block["channel"])
 
     @property
+    def anchors(self) -> set[str]:
+        """The hosts of all anchor peers."""
+        lists = (addresses for key, addresses in self.addresses.items() if key.endswith("/AnchorPeers"))
+        return {address.partition(":")[0] for addresses in lists for address in addresses}
+
+    @property
     def head(self) -> ChannelCopy:
         """The copy of a node that is up to date."""
         return ChannelCopy(self.genesis, self.blocks, self.term)
@@ -168,6 +180,13 @@ class SimulatedChannel:
     def save_state(self) -> dict[str, Any]:
         """Return a copy of the configuration and the chaincode definitions."""
         return deepcopy({name: getattr(self, name) for name in _LEDGER_STATE})
+
+    def read_at(self, number: int) -> SimulatedChannel:
+        """Return the channel as it was after a block, for reading only."""
+        view = SimulatedChannel(self.block, created=self.created, blocks=self.blocks[:number])
+        for name, value in self.blocks[number - 1].state.items() if number else ():
+            setattr(view, name, value)
+        return view
 
     def continue_from(self, copy: ChannelCopy) -> None:
         """Start a new term at a copy's last block, which undoes the changes in all other blocks."""

@@ -1,0 +1,130 @@
+"""Find the values of the preset that somebody has changed on the ledger, and describe how a deployment restores them.
+
+A value counts if the ledger differs both from the last deployment and from the next, so an edit of the preset is never
+mistaken for one. The results are derived from `PermanentFacts.listed`. This module does no I/O.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass, field
+
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition_list, name_list
+from bevel_tui.platforms.fabric.configuration.definition_settings import list_preset_settings
+from bevel_tui.platforms.fabric.configuration.preset_differences import (
+    ChannelDifference,
+    compare_channel,
+    compare_definition,
+)
+from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define, list_places
+from bevel_tui.platforms.fabric.names import channels, list_custom_msp_ids
+from bevel_tui.platforms.fabric.settings import Chaincode
+from bevel_tui.records.effects import SETTING_DIFFERS, Effect, make_effect
+from bevel_tui.records.ledger_configuration import PresetDifference
+from bevel_tui.records.network import Network
+
+#: stands for all of a channel's batch settings in `OutsideChanges.restored`
+BATCH = "batch"
+
+
+@dataclass(slots=True)
+class OutsideChanges:
+    """What a deployment has to do about the changes that were made with Fabric's tools.
+
+    - `restored`: the sequence of the configuration to correct, by ``channel/key`` for `BATCH` and each list of addresses.
+      It gives the update a new release, because the Jobs of an earlier one have completed.
+    - `missing`: the (channel, organization or ``organization/orderer``) pairs to add again.
+    - `sequences`: the number that a definition must have on the ledger, by ``chaincode/channel``.
+    """
+
+    restored: dict[str, int] = field(default_factory=dict)
+    missing: set[tuple[str, str]] = field(default_factory=set)
+    sequences: dict[str, int] = field(default_factory=dict)
+    effects: list[Effect] = field(default_factory=list)
+
+
+def find_outside_changes(
+    recorded_state: PermanentFacts, definitions: Definitions, established: Collection[str], wanted: Network
+) -> OutsideChanges:
+    """Compare the `established` channels and the recorded `definitions` with the ledger."""
+    changes = OutsideChanges()
+    lists = recorded_state.listed.members
+    deployed_names = {channel.name for channel in channels(recorded_state.deployed)}
+    for channel in channels(wanted):
+        values = lists.get(name_list(channel.name, "settings"))
+        if values and channel.name in established and channel.name in deployed_names:
+            for difference in _list_channel_differences(recorded_state.deployed, wanted, channel.name, values):
+                _add_channel_difference(changes, channel.name, difference, int(values[SEQUENCE]))
+    for place, chaincode in list_places(wanted):
+        values = lists.get(name_definition_list(str(chaincode.channel), chaincode.name))
+        if values and place in definitions:
+            _add_definition(changes, wanted, chaincode, definitions[place], values)
+    return changes
+
+
+def _list_channel_differences(
+    deployed: Network, wanted: Network, channel: str, values: Mapping[str, str]
+) -> Iterator[ChannelDifference]:
+    earlier = {one.difference.change.field: one.subjects for one in compare_channel(deployed, channel, values)}
+    for difference in compare_channel(wanted, channel, values):
+        earlier_subjects = earlier.get(difference.difference.change.field)
+        subjects = tuple(name for name in difference.subjects if name in (earlier_subjects or ()))
+        if earlier_subjects is not None and (subjects or not difference.subjects):
+            yield difference._replace(subjects=subjects)
+
+
+def _add_channel_difference(changes: OutsideChanges, channel: str, found: ChannelDifference, sequence: int) -> None:
+    difference, restoration, subjects = found
+    changes.effects.append(_describe_difference(f"channel {channel}", channel, difference))
+    if difference.advice:
+        return
+    if subjects:
+        changes.missing.update((channel, name) for name in subjects)
+    else:
+        changes.restored[f"{channel}/{BATCH if restoration == 'batch' else difference.change.field}"] = sequence
+
+
+def _add_definition(
+    changes: OutsideChanges, wanted: Network, chaincode: Chaincode, known: Definition, values: Mapping[str, str]
+) -> None:
+    """Number the next definition after the ledger's, if others have committed definitions since the recorded one."""
+    committed = known.committed
+    sequence = int(values[SEQUENCE])
+    if committed is None or not committed.version or sequence < committed.ledger_sequence:
+        return  # the record has no content, or the peer is behind
+
+    def compare(definition: Definition) -> list[PresetDifference]:
+        return compare_definition(wanted, list_preset_settings(definition, list_custom_msp_ids(wanted)), values)
+
+    planned = define(chaincode, known.first)
+    differences = compare(planned)
+    is_changed = bool(compare(committed) and compare(known))
+    if is_changed:
+        subject = f"{chaincode.name} on channel {chaincode.channel}"
+        changes.effects += (_describe_difference(subject, chaincode.name, one) for one in differences)
+    if any(difference.advice for difference in differences):
+        return
+    place = f"{chaincode.name}/{chaincode.channel}"
+    is_edited = planned.content != known.content
+    if not planned.sequence:  # its Jobs take the next number themselves, but only for a new version
+        if differences and is_changed and (not is_edited or values["version"] == planned.version):
+            changes.sequences[place] = sequence + 1
+    elif is_changed or (is_edited and sequence > known.ledger_sequence):
+        needed = sequence + bool(differences)
+        if planned.ledger_sequence < needed and (differences or is_edited):
+            changes.sequences[place] = needed
+
+
+def _describe_difference(place: str, subject: str, difference: PresetDifference) -> Effect:
+    change = difference.change
+    value = f"{change.label} {change.new or 'none'}"
+    preset_value = change.old or "none"
+    if difference.advice:
+        sentence = (
+            f"{place} keeps {value}, although the preset has {preset_value}. {difference.advice.removesuffix('.')}"
+        )
+        return make_effect(SETTING_DIFFERS, subject, sentence, "warning")
+    sentence = f"a manual change to {place} is reverted: {value} -> {preset_value}"
+    result = f"a manual change to {place} was reverted: {value} -> {preset_value}"
+    return make_effect("setting-reverted", subject, sentence, "warning", result=result)

@@ -1,0 +1,178 @@
+"""Compare a channel and its chaincodes with the fields that the preset sets. `status` and `deploy` share these rules.
+
+The preset sets the batch settings that it states, its organizations' membership, anchor peers, consenters and orderer
+endpoints, and the whole definition of each chaincode. Anything that others have added to these lists is left alone.
+This module does no I/O.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from typing import Literal, NamedTuple
+
+from bevel_tui.platforms.fabric.configuration import channel_settings as fields
+from bevel_tui.platforms.fabric.configuration.channel_settings import (
+    SEPARATOR,
+    ChannelSetting,
+    format_size,
+    parse_quantity,
+    split_items,
+)
+from bevel_tui.platforms.fabric.configuration.setting_effects import compare_settings, describe_change
+from bevel_tui.platforms.fabric.names import (
+    channels,
+    find_msp_id,
+    has_system_channel,
+    list_custom_msp_ids,
+    list_partners,
+)
+from bevel_tui.platforms.fabric.settings import Batch
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
+from bevel_tui.records.ledger_configuration import MEMBERS, PresetDifference
+from bevel_tui.records.network import Network, Organization
+
+MANUAL_PAGE = "docs/reference/ledger-configuration.md"
+_NOT_ALONE = (
+    "A deployment does not restore it, because it does not manage the whole network. Agree on the value with the other "
+    f"administrators, and set it with Fabric's tools ({MANUAL_PAGE})."
+)
+_NO_GATEWAY_SERVICE = f"A deployment cannot restore it on Fabric 2.2. Set it with Fabric's tools ({MANUAL_PAGE})."
+_OTHER_CONSENTERS = (
+    "A deployment does not restore it while the channel has consenters that are not in the preset. Correct or remove "
+    f"those with Fabric's tools first ({MANUAL_PAGE})."
+)
+_EXTRA_COLLECTION = (
+    "Fabric cannot remove a collection. Add it to the chaincode's `collections` in the preset, and deploy."
+)
+
+#: how a deployment restores a setting
+Restoration = Literal["batch", "addresses", "member", "consenter"]
+
+
+class ChannelDifference(NamedTuple):
+    """A difference in a channel's configuration. `subjects` are the missing organizations or ``organization/orderer``s."""
+
+    difference: PresetDifference
+    restoration: Restoration
+    subjects: tuple[str, ...] = ()
+
+
+def list_owners(network: Network) -> dict[str, str]:
+    """Return the preset's name for each MSP ID, including those of external organizations."""
+    ids = list_custom_msp_ids(network)
+    names = (*(organization.name for organization in network.organizations), *list_partners(network))
+    return {find_msp_id(ids, name): name for name in names}
+
+
+def explain_unrestorable(network: Network) -> str:
+    """Return why no deployment restores this network's settings, or "" if one does."""
+    if has_system_channel(network):
+        return _NO_GATEWAY_SERVICE
+    return "" if all(one.managed and one.state == "new" for one in network.organizations) else _NOT_ALONE
+
+
+def list_preset_addresses(network: Network, channel: str) -> dict[str, tuple[Organization, list[str]]]:
+    """Return the anchor peers and orderer endpoints that a deployment sets, with their organization, by key."""
+    view = FabricView(network)
+    participants = next(one.participants for one in channels(network) if one.name == channel)
+    addresses = {}
+    for organization in network.organizations:
+        if organization.state != "new":  # another tool chose its addresses
+            continue
+        peers = view.of_role(organization, "peer")
+        if peers and organization.name in participants:
+            anchor = view.address(organization, peers[0].name, 7051)
+            addresses[f"Application/{msp_id(organization)}/AnchorPeers"] = (organization, [anchor])
+        endpoints = [view.address(organization, one.name, 7050) for one in view.of_role(organization, "orderer")]
+        if endpoints:
+            addresses[f"Orderer/{msp_id(organization)}/Endpoints"] = (organization, endpoints)
+    return addresses
+
+
+def list_preset_consenters(network: Network) -> dict[str, str]:
+    """Return each orderer of the preset as ``organization/release``, by its address."""
+    view = FabricView(network)
+    return {
+        view.address(organization, release.name, 7050): f"{organization.name}/{release.name}"
+        for organization in view.orderers
+        if organization.state == "new"
+        for release in view.of_role(organization, "orderer")
+    }
+
+
+def compare_channel(network: Network, channel: str, values: Mapping[str, str]) -> list[ChannelDifference]:
+    """Return the differences between the preset and a channel's `ChannelConfig.values`."""
+    differences = [
+        *_compare_batch(network, channel, values),
+        *_compare_members(network, channel, values),
+        *_compare_consenters(network, values),
+        *_compare_addresses(network, channel, values),
+    ]
+    advice = explain_unrestorable(network)
+    if not advice:
+        return differences
+    return [one._replace(difference=replace(one.difference, advice=advice)) for one in differences]
+
+
+def _compare_batch(network: Network, channel: str, values: Mapping[str, str]) -> Iterator[ChannelDifference]:
+    batch = next(one.batch for one in channels(network) if one.name == channel) or Batch()
+    stated = (
+        (fields.BATCH_TIMEOUT, "batch timeout", batch.timeout),
+        (fields.MAX_MESSAGES, "transactions per block", batch.max_messages and str(batch.max_messages)),
+        (
+            fields.PREFERRED_BYTES,
+            "preferred block size",
+            batch.preferred_kib and format_size(batch.preferred_kib << 10),
+        ),
+    )
+    for field, label, wanted in stated:
+        if wanted and field in values and parse_quantity(wanted) != parse_quantity(values[field]):
+            setting = ChannelSetting(field, label, wanted, field.rpartition("/")[2])
+            yield ChannelDifference(PresetDifference(describe_change(setting, wanted, values[field], {})), "batch")
+
+
+def _compare_members(network: Network, channel: str, values: Mapping[str, str]) -> Iterator[ChannelDifference]:
+    participants = next(one.participants for one in channels(network) if one.name == channel)
+    present = split_items(values.get(MEMBERS, ""))
+    missing = tuple(name for name in participants if name not in present)
+    if present and missing:
+        yield ChannelDifference(_describe_gap(MEMBERS, "members", (*present, *missing), present), "member", missing)
+
+
+def _compare_consenters(network: Network, values: Mapping[str, str]) -> Iterator[ChannelDifference]:
+    orderers = list_preset_consenters(network)
+    present = split_items(values.get(fields.CONSENTERS, ""))
+    missing = tuple(name for address, name in orderers.items() if address not in present)
+    if present and missing:
+        difference = _describe_gap(fields.CONSENTERS, "consenters", tuple(orderers), present)
+        # Fabric rejects a second consenter with the certificate of one whose address was edited
+        advice = "" if orderers.keys() >= set(present) else _OTHER_CONSENTERS
+        yield ChannelDifference(replace(difference, advice=advice), "consenter", missing)
+
+
+def _compare_addresses(network: Network, channel: str, values: Mapping[str, str]) -> Iterator[ChannelDifference]:
+    consenters = split_items(values.get(fields.CONSENTERS, ""))
+    for field, (organization, addresses) in list_preset_addresses(network, channel).items():
+        group, _, key = field.rpartition("/")
+        present = split_items(values.get(field, ""))
+        # the update that adds a member or a consenter also sets its address
+        wanted = tuple(one for one in addresses if key == "AnchorPeers" or one in consenters)
+        if f"{group}/MSP/node_ous" in values and not set(wanted) <= set(present):
+            label = f"{organization.name}'s {'anchor peers' if key == 'AnchorPeers' else 'orderer endpoints'}"
+            yield ChannelDifference(_describe_gap(field, label, wanted, present), "addresses")
+
+
+def _describe_gap(field: str, label: str, wanted: tuple[str, ...], present: tuple[str, ...]) -> PresetDifference:
+    setting = ChannelSetting(field, label, SEPARATOR.join(sorted(wanted)), field.rpartition("/")[2], wanted)
+    return PresetDifference(describe_change(setting, setting.value, SEPARATOR.join(present), {}))
+
+
+def compare_definition(
+    network: Network, wanted: Mapping[str, ChannelSetting], values: Mapping[str, str]
+) -> list[PresetDifference]:
+    """Return the differences between a chaincode's `list_preset_settings` and the values of its committed definition."""
+    committed = {key: one._replace(value=values[key]) for key, one in wanted.items() if key in values}
+    has_extra = not set(split_items(values.get("collections", ""))) <= set(wanted["collections"].items)
+    advice = explain_unrestorable(network) or (_EXTRA_COLLECTION if has_extra else "")
+    return [PresetDifference(change, advice) for change in compare_settings(wanted, committed, {})]

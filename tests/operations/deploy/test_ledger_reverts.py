@@ -1,0 +1,76 @@
+"""A deployment announces and reverts changes to the preset's values that were made on the ledger."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.ledgers.fabric.outside_changes import commit_definition, update_channel
+from tests.deployed import with_deployed_copy
+
+PRESET = str(Path(__file__).parents[2] / "sandbox" / "fabric_with_chaincode.yaml")
+
+
+def find_channel(deployed):
+    world = deployed.sandbox.runtime.world
+    (channel,) = world.ledger(Ledgers).channels.values()
+    return world, channel
+
+
+async def deploy_as_previewed(deployed) -> list[str]:
+    """Deploy the unchanged preset, check that nothing is left to do, and return the announced reverts."""
+    preview = await api.preview(deployed.network, deployed.options)
+    events = [event async for event in api.deploy(deployed.network, replace(deployed.options, shown=preview.shown))]
+    assert events[-1].outcome == "ok", events[-1]
+    after = await api.preview(deployed.network, deployed.options)
+    assert (after.rows, after.effects) == ((), ())
+    return [effect.reason for effect in preview.effects if effect.code == "setting-reverted"]
+
+
+@with_deployed_copy(PRESET)
+async def test_deploy_reverts_batch_anchor_and_policy(deployed):
+    world, channel = find_channel(deployed)
+    (name, definition), *_ = channel.committed.items()
+    key = "Application/carrierMSP/AnchorPeers"
+    (anchor,) = channel.addresses[key]
+    update_channel(world, channel, "Orderer/BatchTimeout", lambda one: one.batch.update(timeout="500m"))
+    update_channel(world, channel, key, lambda one: one.addresses.pop(key))
+    commit_definition(world, channel, name, policy="OR('CarrierMSP.peer')")
+
+    assert await deploy_as_previewed(deployed) == [
+        "a manual change to channel allchannel is reverted: batch timeout 500m -> 500ms",
+        f"a manual change to channel allchannel is reverted: carrier's anchor peers none -> {anchor}",
+        "a manual change to assets on channel allchannel is reverted: "
+        "endorsement policy OR('CarrierMSP.peer') -> /Channel/Application/Endorsement",
+    ]
+    assert (channel.batch["timeout"], channel.addresses[key]) == ("500ms", [anchor])
+    assert channel.committed[name] == replace(definition, sequence=3)
+
+
+@pytest.mark.repeated
+@with_deployed_copy(PRESET)
+async def test_deploy_reverts_the_same_change_twice(deployed):
+    world, channel = find_channel(deployed)
+    (name, definition), *_ = channel.committed.items()
+    for sequence in (3, 5):
+        update_channel(world, channel, "Orderer/BatchTimeout", lambda one: one.batch.update(timeout="500m"))
+        commit_definition(world, channel, name, policy="OR('CarrierMSP.peer')")
+        assert len(await deploy_as_previewed(deployed)) == 2
+        assert (channel.batch["timeout"], channel.committed[name]) == ("500ms", replace(definition, sequence=sequence))
+
+
+@pytest.mark.repeated
+@with_deployed_copy(PRESET)
+async def test_deploy_adds_a_removed_member_and_consenter_again(deployed):
+    world, channel = find_channel(deployed)
+    members = dict(channel.members)
+    consenters = dict(channel.consenters)
+    update_channel(world, channel, "Application/members", lambda one: one.members.popitem())
+    update_channel(world, channel, "Orderer/ConsensusType", lambda one: one.consenters.popitem())
+
+    assert len(await deploy_as_previewed(deployed)) == 2
+    assert (channel.members, channel.consenters) == (members, consenters)
