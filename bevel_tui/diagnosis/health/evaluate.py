@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from bevel_tui.diagnosis.health.chain_facts import read_chain_facts
 from bevel_tui.diagnosis.health.failed_relays import add_relay_links, find_unreached
 from bevel_tui.diagnosis.health.gather_evidence import gather_evidence, list_untested
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
@@ -111,9 +112,17 @@ def judge_snapshot(
     channels = evaluate_channels(readings, shape.metrics.longest_pause if shape.metrics else 0.0)
     health = Health("yes", "", states, channels=channels, is_joined=shape.network.platform.joins_chain)
     health, unreached = _examine_paths(snapshot, network, shape, health)
-    evidence = gather_evidence(snapshot, network, shape, health, unreached)
+    chain = read_chain_facts(snapshot, shape, states)
+    evidence = gather_evidence(snapshot, network, shape, health, chain, unreached)
     evidence = replace(evidence, testimony={**(testimony or {}), **evidence.testimony})
-    health = replace(health, verdict=judge_ledger(evidence, previous), untested=tuple(list_untested(states)))
+    health = replace(
+        health,
+        verdict=judge_ledger(evidence, previous),
+        is_obstructed=any(not obstacle.is_unconfirmed for obstacle in evidence.obstacles),
+        restriction=chain.restriction,
+        remark=chain.note,
+        untested=(*list_untested(states), *chain.untested),
+    )
     health = _explain_stall(snapshot, shape, summarize_verdict(health, evidence))
     health = add_relay_links(health, unreached)
     health = replace(health, tolerated=tuple(list_tolerated_nodes(health, evidence)))

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.configuration.readings import list_blocking_settings
+from bevel_tui.diagnosis.health.chain_facts import ChainFacts
 from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
 from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
 from bevel_tui.diagnosis.health.judge.evidence import Evidence, Obstacle
@@ -24,7 +25,12 @@ from bevel_tui.records.text.enumerations import join_names
 
 
 def gather_evidence(
-    snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health, unreached: frozenset[Partners]
+    snapshot: Snapshot,
+    network: NetworkFacts,
+    shape: LedgerShape,
+    health: Health,
+    chain: ChainFacts,
+    unreached: frozenset[Partners],
 ) -> Evidence:
     """Return the evidence about one network. `health` must already contain the nodes, links, cuts and stuck pools."""
     never_joined = list_never_joined(snapshot, network, health.nodes)
@@ -33,7 +39,10 @@ def gather_evidence(
         health.nodes,
         shape.metrics,
         snapshot.taken,
-        voters=network.voters,
+        voters=chain.voters or network.voters,
+        longest_pause=chain.longest_pause,
+        block_age=chain.block_age,
+        testimony=chain.testimony,
         never_joined=never_joined,
         lost_clusters=frozenset(list_failing_clusters(snapshot, shape, health)),
         links=health.broken_links,
@@ -44,7 +53,7 @@ def gather_evidence(
         probes=_read_probes(snapshot),
         joins_chain=shape.network.platform.joins_chain,
     )
-    return replace(evidence, obstacles=tuple(_list_obstacles(snapshot, network, health, evidence)))
+    return replace(evidence, obstacles=(*chain.obstacles, *_list_obstacles(snapshot, network, health, evidence)))
 
 
 def list_untested(states: Sequence[NodeState]) -> Iterator[str]:

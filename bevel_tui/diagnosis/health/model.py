@@ -255,6 +255,11 @@ class Health:
     #: the chain belongs to partners and no transaction was sent, so the answer is whether our nodes follow it
     is_joined: bool = False
     verdict: Verdict = field(default_factory=Verdict, repr=False)
+    #: a setting of the ledger, or the contents of its blocks and pools, prove that some organization cannot write
+    is_obstructed: bool = False
+    #: clauses about the transactions of single senders that keep waiting, because of a fault or without one
+    restriction: str = ""
+    remark: str = ""
     #: the parts of a client's path that could not be tested, each as a phrase with the reason
     untested: tuple[str, ...] = ()
 
@@ -306,6 +311,8 @@ class Health:
     @property
     def note(self) -> str:
         """A clause about an issue that affects only individual clients and is not a ledger fault. Usually empty."""
+        if self.remark and self.answer == "yes":
+            return self.remark
         gaps = [(figures.gapped, state) for state in self.nodes for figures in state.figures]
         gapped, state = max(gaps, key=itemgetter(0), default=(0, None))
         if state is None or gapped < _NOTABLE_GAP or self.answer != "yes":

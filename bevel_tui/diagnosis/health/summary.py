@@ -64,11 +64,13 @@ def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
     `has_failed_relay` means that requests that a node forwarded to another organization got no response. This shows
     that the broken links also affect the nodes, not just this machine.
     """
+    reason = health.organizations[health.blocked[0]].reason
+    if health.is_obstructed:
+        return replace(health, answer="no", reason=reason)
     links = [broken for broken in health.broken_links if not broken.is_unconfirmed]
     if any(broken.link != "requests" for broken in links) and has_failed_relay:
         obstacle = next((broken.reason for broken in links if broken.host and not health.is_split), "")
         return replace(health, answer="no", reason=obstacle or _describe_fault(health))
-    reason = health.organizations[health.blocked[0]].reason
     probes = [one.failure for one in health.faults if one.failure.source == "probe" and "address" in one.suspects]
     closed_clusters = {one.cluster for one in probes if one.origin != one.cluster}
     is_seen_by_pods = all(broken.state.cluster in closed_clusters for broken in links)
@@ -85,7 +87,7 @@ def describe_restriction(health: Health) -> str:
     unusable_roles = {broken.state.node.role for broken in health.broken_links if broken.link in _UNUSABLE}
     if fault and unusable_roles and unusable_roles <= _CLIENT_ROLES and not (health.is_split or health.packet_losses):
         return f"{fault}, so clients must use another node"
-    fault = fault or _describe_missing_votes(health)
+    fault = fault or health.restriction or _describe_missing_votes(health)
     if fault:
         return fault
     for name, verdict in health.organizations.items():

@@ -122,6 +122,8 @@ def report_health(snapshot: Snapshot) -> Iterator[FindingDraft]:
             yield _report_stuck_pools(network, health)
         elif health.packet_losses and not health.failed_nodes:
             yield _report_packet_loss(network, health)
+        elif health.is_obstructed and not health.stopped:
+            continue  # the rules for the ledger's settings and for waiting transactions report that
         elif health.stopped or (health.answer == "no" and any(one.link != "download" for one in health.broken_links)):
             yield _report_outage(network, health)
         elif health.blocked and not (health.broken_links or relay_findings):

@@ -93,6 +93,11 @@ class ConsensusJudge:
         return has_recent_block or (channel is not None and channel.has_leader)
 
     def _judge_by_pods(self) -> Availability:
+        """Judge a ledger whose nodes have no metrics. Ready pods are enough, unless its newest block is overdue."""
+        age = self._evidence.block_age
+        is_settled = all(voter.settled <= self._evidence.now for voter in self._voters)
+        if age is not None and is_settled and self._evidence.is_overdue(age):
+            return Availability("no", f"the latest block is {_format_age(age)} old")
         working = self._members.list_working(self._service)
         if self._service.quorum.is_met(working):
             return YES

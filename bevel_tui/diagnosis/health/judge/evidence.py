@@ -48,6 +48,8 @@ class Evidence:
     - `services`: the services according to the preset. A node of theirs that is missing from `nodes` counts as unseen.
     - `metrics`: None if the nodes cannot be queried, so that ready pods are all there is to go by.
     - `voters`: the ledger's own lists, which replace the voters in `services`.
+    - `longest_pause`: the seconds within which the listed voters must make a block, if more than `metrics` says.
+    - `block_age`: the age of the newest block, for a chain whose nodes have no metrics.
     - `testimony`: what the ledger shows about single nodes, for example that a validator misses its turns.
     - `never_joined`: the nodes of an addition that has not finished.
     - `links`: the broken links on the paths to the nodes.
@@ -64,6 +66,8 @@ class Evidence:
     metrics: NodeMetrics | None = None
     now: float = 0.0
     voters: Sequence[ListedVoters] = ()
+    longest_pause: float = 0.0
+    block_age: float | None = None
     testimony: Mapping[LedgerNode, Participation] = field(default_factory=dict)
     never_joined: frozenset[LedgerNode] = frozenset()
     plans: Sequence[EndorsementPlan] = ()
@@ -90,7 +94,8 @@ class Evidence:
 
     def is_overdue(self, block_age: float) -> bool:
         """Return whether the chain has missed its empty-block period plus its round timeouts."""
-        return self.metrics is not None and block_age > self.metrics.longest_pause + LATENESS
+        pause = max(self.longest_pause, self.metrics.longest_pause if self.metrics else 0.0)
+        return pause > 0 and block_age > pause + LATENESS
 
     def describe_cuts(self, cluster: str = "") -> str:
         """Return a clause about the `cuts` of one cluster, or about all of them."""
