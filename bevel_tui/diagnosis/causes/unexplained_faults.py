@@ -81,10 +81,11 @@ def _report_node(
             ended = container.terminated or container.last_terminated
             if not ended or pod.is_being_deleted or age(cluster, ended.finished_at) >= _RECENT_SECONDS:
                 continue
-            if state.state == "down" or (state.state == "ready" and is_unproven):
-                return _report_exit(cluster, state, pod, container)
             lifetime = age(cluster, ended.started_at) - age(cluster, ended.finished_at)
-            if container.restarts > 1 and lifetime >= _STARTED_SECONDS:  # it works, but only between restarts
+            had_started = state.state == "ready" and lifetime >= _STARTED_SECONDS
+            if state.state == "down" or (had_started and is_unproven):
+                return _report_exit(cluster, state, pod, container)
+            if had_started and container.restarts > 1:  # it works, but only between restarts
                 return replace(_report_exit(cluster, state, pod, container), severity="warning")
     if state.state != "down":
         return None
