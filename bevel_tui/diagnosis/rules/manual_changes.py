@@ -12,9 +12,11 @@ from functools import reduce
 from itertools import chain
 from typing import Literal
 
+from bevel_tui.diagnosis.configuration.descriptions import describe_age
 from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule
 from bevel_tui.diagnosis.object_fields import list_mounted_objects, workload_of
 from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
+from bevel_tui.diagnosis.rules.ledger_settings import summarize_differences
 from bevel_tui.records.commands import ShellCommand, build_rollback, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
@@ -32,8 +34,6 @@ from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFa
 from bevel_tui.records.text.quantities import number
 from bevel_tui.records.text.shell import quoted
 
-#: time units and their lengths in seconds
-_UNITS = ((86400, "days"), (3600, "hours"), (60, "minutes"))
 #: the kinds that route traffic from a gateway to a node. Their annotations affect their behaviour
 _ROUTING_KINDS = frozenset({*ROUTE_KINDS, "Host", "TLSContext", "Listener", "Service", "IngressClass"})
 #: the kinds in which a change can break a running workload
@@ -124,10 +124,15 @@ def describe_change(change: ChangedObject, now: float) -> str:
 
 
 def summarize_changes(snapshot: Snapshot, network: NetworkFacts | None = None) -> str:
-    """Return a one-line summary of the manual changes in one network, or in all networks.
+    """Return a one-line summary of the manual changes to the ledger and the objects of one network, or of all.
 
-    The summary describes the most recent change and counts the others. It is empty if nothing was changed.
+    It is empty if nothing was changed.
     """
+    return "; ".join(filter(None, (summarize_differences(snapshot, network), _summarize_objects(snapshot, network))))
+
+
+def _summarize_objects(snapshot: Snapshot, network: NetworkFacts | None) -> str:
+    """Describe the most recent change to an object, and count the others."""
     changes = [
         (cluster, change)
         for cluster in snapshot.clusters
@@ -267,9 +272,4 @@ def list_read_objects(pod: Pod) -> Iterator[tuple[str, str]]:
 
 def _describe_age(now: float, when: str) -> str:
     then = parse_time(when)
-    if then is None:
-        return ""
-    for size, unit in _UNITS:
-        if now - then >= 2 * size:
-            return f"{(now - then) / size:.0f} {unit} ago"
-    return "a moment ago"
+    return "" if then is None else describe_age(now - then)
