@@ -27,7 +27,7 @@ from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.nodes.node_queries import NodeAnswers
 from bevel_tui.clusters.shared_connections import end_observation, share_connections
 from bevel_tui.clusters.stop_pause_retry import limit_time
-from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
+from bevel_tui.diagnosis.relations.merged_metrics import merge_metrics
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
 from bevel_tui.diagnosis.rules.flux import KUSTOMIZE_API
 from bevel_tui.diagnosis.suspects import Suspects, find_suspects
@@ -270,7 +270,7 @@ class Watching:
             answers=tuple(answer for nodes in self.nodes.values() for answer in nodes.answers),
         )
         metrics = tuple(figures for nodes in self.nodes.values() for figures in nodes.figures)
-        return replace(snapshot, ledgers=_add_metrics(snapshot, metrics))
+        return replace(snapshot, ledgers=merge_metrics(snapshot, metrics))
 
     def _forget_outdated_answers(self, snapshot: Snapshot, network: NetworkFacts) -> None:
         if is_run_active(snapshot, network.name):
@@ -612,30 +612,6 @@ def _select_namespaces(facts: NetworkFacts, cluster: str, wanted: frozenset[str]
     return namespaces - (
         {step.namespace for step in facts.steps if step.organization and step.kind == "namespace"} - wanted
     )
-
-
-def _add_metrics(snapshot: Snapshot, metrics: tuple[LedgerMetrics, ...]) -> tuple[LedgerMetrics, ...]:
-    """Merge the figures from a snapshot's checks with `metrics`, preferring the metrics where a node has both."""
-    by_node = {(one.network, one.organization, one.node, one.channel): one for one in snapshot.ledgers}
-    with_metrics = replace(snapshot, ledgers=(*metrics, *snapshot.ledgers))
-    for network in snapshot.networks:
-        for state in list_node_states(with_metrics, network):
-            for figures in state.figures:
-                key = (network.name, figures.organization, figures.node, figures.channel)
-                checked = by_node.get(key, figures)
-                heights = [height for height in (figures.height, checked.height) if height is not None]
-                by_node[key] = replace(
-                    figures,
-                    height=max(heights, default=None),
-                    peers=None if state.is_searching(figures) else figures.peers,
-                    genesis=checked.genesis,
-                    since=checked.since,
-                )
-    for figures in (one for one in metrics if one.hashes):  # nodes without a metrics page still report hashes
-        key = (figures.network, figures.organization, figures.node, figures.channel)
-        if not figures.channel and figures.block_age is None:
-            by_node[key] = replace(by_node.get(key, figures), hashes=figures.hashes)
-    return tuple(by_node.values())
 
 
 def _is_different(last: Snapshot, current: Snapshot) -> bool:
