@@ -79,7 +79,14 @@ class ClusterClient(Protocol):
     ) -> bool: ...
 
     async def logs(
-        self, namespace: str, pod: str, container: str, *, previous: bool = False, tail: int = 50
+        self,
+        namespace: str,
+        pod: str,
+        container: str,
+        *,
+        previous: bool = False,
+        tail: int = 50,
+        size: int | None = None,
     ) -> tuple[str, ...]: ...
 
     def watch(

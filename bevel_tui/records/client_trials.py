@@ -15,11 +15,31 @@ _STRICT = ConfigDict(extra="forbid")
 
 #: - ``channel``: the node serves the channel, and accepts the client's identity in it.
 #: - ``plan``: the node finds the peers that can endorse a call to the contract.
-#: - ``ordering``: an orderer accepts the client as a writer.
 #: - ``wallet``: the node responds to the calls that a wallet makes before it sends a transaction.
-TrialStage = Literal["channel", "plan", "ordering", "wallet"]
+TrialStage = Literal["channel", "plan", "wallet"]
 #: ``unasked``: the request was not sent, or the response says nothing about other clients
 TrialOutcome = Literal["accepted", "refused", "unasked"]
+
+#: The reasons for which a Fabric peer refuses. It does not serve the channel:
+NO_CHANNEL = "no-channel"
+#: the channel accepts no identity of the organization, not even the peer's own
+NOT_MEMBER = "not-member"
+#: the channel does not accept a client's certificate, although it is neither expired nor revoked
+UNKNOWN_CLIENT = "unknown-client"
+#: the channel's Writers policy excludes the client
+NOT_WRITER = "not-writer"
+#: no combination of the known peers satisfies the endorsement policy
+NO_PLAN = "no-plan"
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
+class KnownPeer:
+    """A peer that the queried peer knows in a channel. `has_contract` means that it can run the current definition."""
+
+    organization: str
+    endpoint: str
+    has_contract: bool
 
 
 @with_config(_STRICT)
@@ -33,6 +53,12 @@ class ClientTrial:
     - `signer`: the identity or account that the request was made for.
     - `asked`: the time of the request, in seconds since the epoch.
     - `refusals`: how many times in a row the node has refused the request.
+    - `collection`: the private data collection that the plan is for, or empty if it is for the contract.
+    - `height`: the number of the node's latest block in the channel, if it told us.
+    - `layouts`: the combinations of endorsers in an accepted plan, with an organization's name for each signature. It
+      is empty if there are too many.
+    - `peers`: the peers that the node knew when it refused a plan.
+    - `log`: the errors about a missing channel that the node logged when it started.
     """
 
     stage: TrialStage
@@ -45,3 +71,13 @@ class ClientTrial:
     signer: str = ""
     asked: float = 0.0
     refusals: int = 0
+    collection: str = ""
+    height: int | None = None
+    layouts: tuple[tuple[str, ...], ...] = ()
+    peers: tuple[KnownPeer, ...] = ()
+    log: tuple[str, ...] = ()
+
+    @property
+    def subject(self) -> tuple[str, str, str, str, str]:
+        """What was asked, which identifies the same trial in another round."""
+        return self.stage, self.channel, self.contract, self.collection, self.request

@@ -384,7 +384,7 @@ class LedgerMetrics:
 
 
 #: the stages at which a node processes a client's transaction
-RequestStep = Literal["endorsement", "chaincode", "ordering", "commit", "pool", "block"]
+RequestStep = Literal["endorsement", "chaincode", "ordering", "commit", "validation", "pool", "block"]
 
 
 @with_config(_STRICT)
@@ -398,6 +398,7 @@ class RequestCounts:
     - `waiting`: the requests that are still in progress.
     - `errors`: the error types that the node reports for failed requests or, if none failed, for rejected ones.
     - `expired`, `expired_seconds`: the number of requests that timed out, and their total duration.
+    - `unplanned`: how many of `refused` were rejected because the node could not plan their endorsement.
 
     The other fields are derived from earlier samples:
 
@@ -406,6 +407,8 @@ class RequestCounts:
     - `recent_hasty`: how many of `recent_failed` had a deadline that is too short for any ledger.
     - `waited`: how many seconds requests have been waiting without any succeeding or being rejected.
     - `is_passing`: whether a request has succeeded since the previous sample.
+    - `passed_at`: when a request was last seen to succeed, or 0 if none was in the last minute.
+    - `recent_unplanned`: how many of `recent_refused` were `unplanned`.
     """
 
     step: RequestStep
@@ -425,6 +428,9 @@ class RequestCounts:
     expired: int = 0
     expired_seconds: int = 0
     recent_hasty: int = 0
+    unplanned: int = 0
+    recent_unplanned: int = 0
+    passed_at: float = 0.0
 
 
 #: ``silent``: the port accepted the request but did not respond; ``unasked``: the request did not reach the process

@@ -24,7 +24,8 @@ from bevel_tui.clusters.nodes.block_hashes import add_block_hashes
 from bevel_tui.clusters.nodes.node_sessions import ForwardedSession, SharedResources, ask_questions, share_resources
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
-from bevel_tui.diagnosis.health.request_errors import SUSPECT_ERROR_COUNT, is_frequent
+from bevel_tui.diagnosis.health.request_errors import SUSPECT_ERROR_COUNT, has_recent_success, is_frequent
+from bevel_tui.diagnosis.relations.clocks import read_cluster_time
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
 from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, NotAskedError
@@ -59,6 +60,8 @@ _MAX_SAMPLING_SECONDS = 12.0
 _MAX_IDLE_SECONDS = 4.0
 #: How many seconds a failed request counts as recent if no others follow. A client may take 30 s to fail each time.
 _RECENT_SECONDS = 45.0
+#: how many seconds a success shows that the ledger does not reject everyone
+_SUCCESS_SECONDS = 60.0
 #: the shortest reasonable client deadline in seconds, given that a block can take two seconds
 _MIN_CLIENT_DEADLINE = 3.0
 #: contracts get a multiple of the timeout, because the peer may have to start the contract first
@@ -159,6 +162,7 @@ async def query_nodes(
     querier = _NodeQuerier.create(network, clients, earlier)
     if querier is None:
         return NodeAnswers((), await add_block_hashes(snapshot, network, clients, ())) if relays else earlier
+    querier.read_clocks(snapshot)
     states = querier.list_states(snapshot)
     starts = {_identify_start(state) for state in states}
     kept = [] if relays else [one for one in earlier.answers if _identify_answer(one) in starts]
@@ -178,6 +182,22 @@ async def query_nodes(
     if relays:
         figures = await add_block_hashes(snapshot, network, clients, figures, silent)
     return NodeAnswers((*reused, *adjusted), figures)
+
+
+async def sample_nodes(
+    states: Sequence[NodeState], network: NetworkFacts, clients: Mapping[str, ClusterClient], earlier: NodeAnswers
+) -> NodeAnswers:
+    """Query these nodes' processes once, and ask only the questions that leave no trace in their logs.
+
+    Unlike `query_nodes`, this never waits for a second sample, so it is fast enough to precede every stop of a node.
+    """
+    querier = _NodeQuerier.create(network, clients, earlier)
+    if querier is None:
+        return NO_ANSWERS
+    async with share_resources() as resources:
+        answers, slow = await _query_all(querier, resources, states, (), polls=False)
+    adjusted = tuple(_discount_timeout(answer, slow) for answer in answers)
+    return NodeAnswers(adjusted, tuple(chain(*querier.figures.values())))
 
 
 async def recount_requests(
@@ -260,7 +280,12 @@ def _list_contract_reads(network: NetworkFacts, health: Health) -> list[RelayedR
 
 
 async def _query_all(
-    querier: _NodeQuerier, resources: SharedResources, states: Sequence[NodeState], relaying: Sequence[NodeState]
+    querier: _NodeQuerier,
+    resources: SharedResources,
+    states: Sequence[NodeState],
+    relaying: Sequence[NodeState],
+    *,
+    polls: bool = True,
 ) -> tuple[list[ProcessQueryResult], dict[str, str]]:
     """Query all node processes, and return their responses and the clusters that were slow.
 
@@ -282,7 +307,8 @@ async def _query_all(
         if tasks:
             await asyncio.wait(tasks, timeout=1.0)
         querier.has_figures.set()
-        await querier.poll_stalled_nodes(states)
+        if polls:
+            await querier.poll_stalled_nodes(states)
         replies = await gather_or_stop(*tasks)
         relayed = await gather_or_stop(*relays)
         reports = dict(zip(sessions, await gather_or_stop(*asking), strict=True))
@@ -307,10 +333,12 @@ def _has_failed_or_pending(counts: RequestCounts) -> bool:
     return bool(counts.failed or counts.refused or counts.waiting)
 
 
-def _is_inconclusive(counts: RequestCounts, seconds: float) -> bool:
+def _is_inconclusive(counts: RequestCounts, all_counts: Sequence[RequestCounts], seconds: float) -> bool:
     """Return whether another sample could change the result, after sampling for `seconds`."""
     if counts.recent_failed or counts.waited or 0 < counts.recent_refused < SUSPECT_ERROR_COUNT:
         return True
+    if counts.recent_refused and not has_recent_success(counts.step, all_counts):
+        return seconds < _MAX_IDLE_SECONDS  # a slower client may still succeed
     is_silent = not counts.is_passing and not counts.recent_refused
     return is_silent and seconds < _MAX_IDLE_SECONDS and is_frequent(counts.failed + counts.refused, counts)
 
@@ -321,7 +349,10 @@ def add_recent_counts(counts: RequestCounts, earlier: RequestCounts) -> RequestC
     These fields cover the failures and the waiting time since the last successful request.
     """
     if counts.passed > earlier.passed:
-        return replace(counts, is_passing=True)
+        return replace(counts, is_passing=True, passed_at=counts.asked)
+    if counts.asked - earlier.passed_at <= _SUCCESS_SECONDS:
+        counts = replace(counts, passed_at=earlier.passed_at)
+    unplanned = counts.unplanned - earlier.unplanned
     failed = counts.failed - earlier.failed
     refused = counts.refused - earlier.refused
     if counts.waiting and earlier.waiting and not refused:
@@ -333,6 +364,8 @@ def add_recent_counts(counts: RequestCounts, earlier: RequestCounts) -> RequestC
         failed = failed + earlier.recent_failed
         refused = refused + earlier.recent_refused
         hasty += earlier.recent_hasty
+        unplanned += earlier.recent_unplanned
+    counts = replace(counts, recent_unplanned=unplanned)
     return replace(counts, recent_failed=failed, recent_refused=refused, recent_hasty=hasty, failed_at=failed_at)
 
 
@@ -381,6 +414,8 @@ class _NodeQuerier:
     #: set when the nodes have had a moment to report their metrics
     has_figures: asyncio.Event = field(default_factory=asyncio.Event)
     figures: dict[str, tuple[LedgerMetrics, ...]] = field(default_factory=dict)
+    #: how many seconds each cluster's clock is ahead of this machine's
+    clock_offsets: dict[str, float] = field(default_factory=dict)
     _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS))
 
     @classmethod
@@ -406,7 +441,13 @@ class _NodeQuerier:
     def open_session(self, state: NodeState, resources: SharedResources) -> NodeSession:
         earlier = self.reports.get(_identify_start(state), NodeReport())
         client = self.clients[state.cluster]
-        return ForwardedSession(self.preset, state.node, state.pod, client, resources, earlier, self._await_figures)
+        offset = self.clock_offsets.get(state.cluster, 0.0)
+        return ForwardedSession(
+            self.preset, state.node, state.pod, client, resources, earlier, self._await_figures, offset
+        )
+
+    def read_clocks(self, snapshot: Snapshot) -> None:
+        self.clock_offsets = {one.cluster: read_cluster_time(one) - time.time() for one in snapshot.clusters}
 
     async def _await_figures(self) -> list[LedgerMetrics]:
         await self.has_figures.wait()
@@ -441,7 +482,8 @@ class _NodeQuerier:
             await asyncio.sleep(asked + _SAMPLE_INTERVAL - time.time())
             asked = time.time()
             await gather_all(map(self.read_metrics, states))
-            if not any(_is_inconclusive(counts, asked - since) for counts in chain(*self.requests.values())):
+            all_counts = list(chain(*self.requests.values()))
+            if not any(_is_inconclusive(counts, all_counts, asked - since) for counts in all_counts):
                 return
 
     def _store_page(self, state: NodeState, page: str, asked: float) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass
@@ -23,6 +24,9 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all, gather_or_stop, stop_tasks
 
 _Shared = TypeVar("_Shared")
+#: With more lines than a log can have, the limit in bytes selects its beginning.
+_ALL_LINES = 10**9
+_STARTUP_LOG_BYTES = 256 << 10
 
 
 class SharedResources:
@@ -70,11 +74,30 @@ class ForwardedSession:
     resources: SharedResources
     earlier: NodeReport
     read_round_figures: Callable[[], Awaitable[Sequence[LedgerMetrics]]]
+    #: how many seconds the cluster's clock is ahead of this machine's
+    clock_offset: float = 0.0
 
     @property
     def seconds(self) -> float:
         """The timeout for one request."""
         return self.network.probe.timeout
+
+    def read_time(self) -> float:
+        """Return the time on the clock of the node's cluster."""
+        return time.time() + self.clock_offset
+
+    async def pause(self, seconds: float) -> None:
+        """Wait before repeating a request."""
+        await asyncio.sleep(seconds)
+
+    async def read_startup_log(self, container: str) -> Sequence[str]:
+        """Return the first lines of a container's log, or none if they cannot be read."""
+        namespace = self.node.namespace
+        try:
+            async with asyncio.timeout(self.seconds):
+                return await self.client.logs(namespace, self.pod, container, tail=_ALL_LINES, size=_STARTUP_LOG_BYTES)
+        except (ApiError, OSError):
+            return ()
 
     async def read_figures(self) -> Sequence[LedgerMetrics]:
         """Return this round's metrics of all nodes."""

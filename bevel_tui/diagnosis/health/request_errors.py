@@ -5,9 +5,12 @@ succeeds at a step, its errors are evaluated as follows:
 
 - Two errors confirm that the step is broken, provided that a single client is unlikely to have caused them.
 - Overdue calls also confirm it for a chaincode whose calls have failed frequently.
+- Three rejections confirm it if no client succeeds anywhere. Our own success only excuses those that it has tested.
 - Otherwise, three errors mark the step as possibly broken.
 - A single failure is enough to mark it as possibly broken if there is also a manual change, or if another organization
   has errors too.
+
+A refusal of bevel-tui's own request as a client needs no traffic. See `client_trials`.
 """
 
 from __future__ import annotations
@@ -15,6 +18,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.health.client_trials import find_refused_requests, has_accepted_plans
 from bevel_tui.diagnosis.health.model import BrokenLink, Link
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.snapshot import RequestCounts, Snapshot
@@ -33,11 +37,20 @@ _STEPS = {
     "endorsement": ("endorsement requests", {"chaincode", "peer"}),
     "ordering": ("submissions to the orderers", {"orderer"}),
     "commit": ("commit status requests", {"orderer"}),
+    "validation": ("transactions in blocks", set()),
     "pool": ("transactions", set()),
     "block": ("pending transactions", {"validator"}),
 }
 #: the steps at which a node also counts requests from other organizations' clients
-_SHARED_STEPS = frozenset({"chaincode", "block"})
+_SHARED_STEPS = frozenset({"chaincode", "validation", "block"})
+#: for each step at which nodes reject requests: the steps at which a success shows that some client gets past it
+_LATER_STEPS = {
+    "endorsement": {"endorsement", "validation"},
+    "ordering": {"ordering", "validation"},
+    "commit": {"commit"},
+    "validation": {"validation"},
+    "pool": {"pool", "block"},
+}
 
 
 class RequestEvaluator:
@@ -71,7 +84,8 @@ class RequestEvaluator:
         """Return the broken link that a node's requests reveal, if any, preferring a confirmed fault to a suspected
         one.
         """
-        links = [*self._find_unresponsive_contracts(state), *self._find_bypassed_contracts(state)]
+        links = [*find_refused_requests(state, self._states), *self._find_unresponsive_contracts(state)]
+        links += self._find_bypassed_contracts(state)
         for counts in sorted(state.requests, key=lambda counts: list(_STEPS).index(counts.step)):
             link = self._evaluate_counts(state, counts)
             if link:
@@ -93,6 +107,7 @@ class RequestEvaluator:
         # a client alone can cause rejections, and on an unchanged link also waits and very short deadlines
         is_path_fault = is_stuck or counts.recent_failed - counts.recent_hasty >= _REPEATED
         is_confirmed = is_path_fault or (errors >= _REPEATED and is_changed and not is_refusal)
+        is_confirmed = is_confirmed or is_rejecting_everyone(state, counts, self._states)
         if not (is_confirmed or errors >= SUSPECT_ERROR_COUNT or self._is_suspect(state, counts, is_changed)):
             return None
         kind: Link = "chaincode" if counts.step == "chaincode" else "requests"
@@ -164,6 +179,23 @@ class RequestEvaluator:
         if step == "chaincode":
             others = [other for other in others if other.node.organization == state.node.organization]
         return tuple(other for other in others if not contract or other.node.release == f"cc-{contract}")
+
+
+def is_rejecting_everyone(state: NodeState, counts: RequestCounts, states: Iterable[NodeState]) -> bool:
+    """Return whether a node keeps rejecting requests at a step, while no client is known to get past it anywhere.
+
+    If the node makes plans for us, then the requests for which it makes none are the clients' own mistakes.
+    """
+    excused = counts.recent_unplanned if has_accepted_plans(state) else 0
+    if counts.recent_refused - excused < SUSPECT_ERROR_COUNT or counts.step not in _LATER_STEPS:
+        return False
+    return not has_recent_success(counts.step, (one for other in states for one in other.requests))
+
+
+def has_recent_success(step: str, all_counts: Iterable[RequestCounts]) -> bool:
+    """Return whether any client has recently got past a step."""
+    steps = _LATER_STEPS.get(step, {step})
+    return any(counts.step in steps and (counts.is_passing or counts.passed_at) for counts in all_counts)
 
 
 def is_frequent(errors: int, counts: RequestCounts) -> bool:

@@ -61,6 +61,15 @@ class NodeSession(Protocol):
     def earlier(self) -> NodeReport:
         """What the node reported in the previous round. It is empty if the node has restarted since."""
 
+    def read_time(self) -> float:
+        """Return the time on the clock of the node's cluster, which is what the node expects in a signed request."""
+
+    async def pause(self, seconds: float) -> None:
+        """Wait before repeating a request."""
+
+    async def read_startup_log(self, container: str) -> Sequence[str]:
+        """Return the first lines of a container's log, or none if they cannot be read."""
+
     async def read_figures(self) -> Sequence[LedgerMetrics]:
         """Return this round's metrics of all nodes, without waiting more than a second for slow ones."""
 

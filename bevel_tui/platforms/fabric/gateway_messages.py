@@ -42,6 +42,11 @@ class Signer:
         return encode((1, self.msp), (2, self.certificate))
 
     @property
+    def public_key(self) -> ec.EllipticCurvePublicKey:
+        """The public half of `key`. Raise ValueError if the key is unusable."""
+        return _load_key(self.key).public_key()
+
+    @property
     def has_usable_key(self) -> bool:
         """Whether `sign` will succeed."""
         try:

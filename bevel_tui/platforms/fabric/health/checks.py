@@ -8,6 +8,7 @@ from functools import partial
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.checks import Checks, JobNeeds, LedgerRecovery
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
+from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, Question
 from bevel_tui.platforms.common.pod_commands import PodRunner
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures, probe_log_level
@@ -47,6 +48,12 @@ async def _check_certificates(network: Network, pods: PodRunner) -> list[CheckRe
     from bevel_tui.platforms.fabric.health.issued_certificates import check_certificates  # only `close` needs it
 
     return await check_certificates(network, pods)
+
+
+async def _ask_as_client(session: NodeSession) -> NodeReport:
+    from bevel_tui.platforms.fabric.health.client_trials import ask_as_client  # planning needs no cryptography
+
+    return await ask_as_client(session)
 
 
 def _list_failed_components(response: str) -> list[str]:
@@ -97,6 +104,7 @@ def _describe_metrics(network: Network) -> NodeMetrics:
         ),
         client_endpoint="grpc",
         relay=describe_relay(network),
+        questions=(Question(frozenset({"peer"}), _ask_as_client),),
     )
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import secrets
 import ssl
-import time
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
@@ -55,8 +54,9 @@ async def query_peer(
 ) -> ProposalResponse:
     """Send a proposal to this very peer, without submitting it. Raise GrpcError, or an error of `connect_node`."""
     connection = await connect_node(session)
+    await session.read_figures()  # in the metrics, a proposal in progress would look like a client that is waiting
     proposal = ChaincodeProposal(channel, chaincode, arguments)
-    _, request = sign_proposal(proposal, signer, secrets.token_bytes(24), int(time.time()))
+    _, request = sign_proposal(proposal, signer, secrets.token_bytes(24), int(session.read_time()))
     response = read_bytes(await connection.call(PROCESS_PROPOSAL, request, session.seconds), 4)
     return ProposalResponse(read_number(response, 1), read_text(response, 2), read_bytes(response, 3))
 

@@ -11,6 +11,7 @@ internal/pkg/gateway/endorse.go, submit.go]. This module does no I/O.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
@@ -40,6 +41,9 @@ _METHODS: dict[str, RequestStep] = {"Endorse": "endorsement", "Submit": "orderin
 #: own timeout
 _EXPIRED = frozenset({"DeadlineExceeded", "Canceled"})
 _TRANSPORT_FAILURES = frozenset({"Unavailable", *_EXPIRED})
+_NO_PLAN = "FailedPrecondition"
+#: the validation codes that concurrent or repeated transactions get on a ledger that works
+_CONFLICTS = frozenset({"MVCC_READ_CONFLICT", "PHANTOM_READ_CONFLICT", "DUPLICATE_TXID"})
 
 
 def read_page(page: str, node: LedgerMetrics = UNNAMED) -> list[LedgerMetrics]:
@@ -67,8 +71,9 @@ def read_requests(contracts: Iterable[tuple[str, str]], page: str) -> list[Reque
     There is one entry for each stage of a transaction, one for each (channel, chaincode name) in `contracts`, and one
     for all chaincodes together.
     """
-    samples = read_samples(page, _RECEIVED, _COMPLETED, _DURATIONS, _SECONDS, _FAILED, _ENDED)
+    samples = read_samples(page, _RECEIVED, _COMPLETED, _DURATIONS, _SECONDS, _FAILED, _ENDED, _TRANSACTIONS)
     counts = [_count_calls(samples, method) for method in _METHODS]
+    counts.append(_count_validations(samples))
     for channel, name in contracts:
         passed, failed = _count_simulations([one for one in samples if one.has_labels(channel=channel, chaincode=name)])
         counts.append(RequestCounts("chaincode", channel, name, passed=passed, failed=failed))
@@ -86,7 +91,19 @@ def _count_calls(samples: Sequence[Sample], method: str) -> RequestCounts:
     waiting = 0 if method == "CommitStatus" else _count_waiting(calls)
     counts = count_outcomes(_METHODS[method], passed, outcomes, _TRANSPORT_FAILURES, waiting)
     expired = [call for call in calls if call.labels.get("code") in _EXPIRED]
+    counts = replace(counts, unplanned=outcomes.get(_NO_PLAN, 0))
     return replace(counts, expired=_sum_samples(expired, _DURATIONS), expired_seconds=_sum_samples(expired, _SECONDS))
+
+
+def _count_validations(samples: Sequence[Sample]) -> RequestCounts:
+    """Count the transactions in blocks. The Gateway service reports an invalid one as a successful call."""
+    outcomes: Counter[str] = Counter()
+    for sample in samples:
+        code = sample.labels.get("validation_code", "")
+        if sample.name == _TRANSACTIONS and code not in _CONFLICTS:
+            outcomes[code] += sample.value
+    passed = outcomes.pop("VALID", 0)
+    return count_outcomes("validation", passed, outcomes, ())
 
 
 def _count_waiting(calls: Sequence[Sample]) -> int:

@@ -11,7 +11,6 @@ its connection to any peer that rejects a signature.
 from __future__ import annotations
 
 import secrets
-import time
 from collections.abc import Sequence
 from functools import partial
 
@@ -67,7 +66,7 @@ async def _send_reads(
         arguments = (GET_METADATA,) if read.contract else ("QueryChaincodeDefinitions", "")
         endorsers = [find_msp_id(ids, read.organization)]
         call = messages.ChaincodeProposal(read.channel, read.contract or "_lifecycle", arguments, endorsers=endorsers)
-        return messages.make_proposal_request(call, signer, secrets.token_bytes(24), int(time.time()))[1]
+        return messages.make_proposal_request(call, signer, secrets.token_bytes(24), int(session.read_time()))[1]
 
     async def send(some: Sequence[RelayedRead]) -> dict[RelayedRead, GrpcError]:
         results = await connection.call_all(messages.EVALUATE, [make_request(read) for read in some], seconds)

@@ -1,0 +1,190 @@
+"""Turn the outcomes of our own requests as a client into facts about a peer and about its organization's clients.
+
+A refusal is confirmed once it has been repeated and waiting cannot explain it. Gossip needs a while to announce peers
+and chaincodes, so a peer that has just started may refuse a plan that it will soon make.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from bevel_tui.diagnosis.health.model import Answer, BrokenLink
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
+from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_MEMBER, NOT_WRITER, UNKNOWN_CLIENT, ClientTrial
+from bevel_tui.records.text.enumerations import join_names
+
+#: the `step` of the broken links that trials reveal
+LOAD_STEP = "load"
+PLAN_STEP = "plan"
+ACCESS_STEP = "access"
+TRIAL_STEPS = frozenset({LOAD_STEP, PLAN_STEP, ACCESS_STEP})
+_STEPS = {NO_PLAN: PLAN_STEP, NOT_WRITER: ACCESS_STEP, NOT_MEMBER: ACCESS_STEP, UNKNOWN_CLIENT: ACCESS_STEP}
+_REPEATED = 2
+
+
+class PlanVerdict(NamedTuple):
+    """Whether an organization's peers can plan the endorsement of a contract.
+
+    `reason` is a clause that explains a "no". `quorum` holds the nodes that the plan would use, or is None if unknown.
+    """
+
+    answer: Answer
+    reason: str = ""
+    quorum: NodeQuorum | None = None
+
+
+def list_trials(state: NodeState) -> list[ClientTrial]:
+    """Return the trials at the current start of a node."""
+    return [trial for answer in state.answers for trial in answer.trials]
+
+
+def find_unloaded_channel(state: NodeState) -> BrokenLink | None:
+    """Detect a peer that has a channel's ledger but does not serve it.
+
+    A peer loads its channels before it accepts requests, so this needs no time to settle. If the peer was not asked,
+    its metrics show the same: they have the ledger's height, but gossip never reports on the channel.
+    """
+    trials = {trial.channel: trial for trial in list_trials(state) if trial.stage == "channel"}
+    unloaded = []
+    for figures in state.figures if state.node.role == "peer" else ():
+        trial = trials.get(figures.channel)
+        if trial is not None and trial.outcome != "unasked":
+            is_unloaded = trial.reason == NO_CHANNEL and trial.refusals >= _REPEATED
+        else:
+            has_metrics = any(answer.has_metrics for answer in state.answers)
+            is_unloaded = has_metrics and figures.peers is None and state.settled <= figures.asked
+        if figures.channel and is_unloaded:
+            unloaded.append(figures.channel)
+    if not unloaded:
+        return None
+    reason = f"{state.node} has not loaded channel {join_names(unloaded, most=3)}"
+    return BrokenLink("channel", state, reason, tuple(unloaded), step=LOAD_STEP)
+
+
+def list_refusals(state: NodeState) -> list[ClientTrial]:
+    """Return the trials in which a peer that serves the channel refused what every client needs."""
+    return [trial for trial in list_trials(state) if trial.outcome == "refused" and trial.reason in _STEPS]
+
+
+def find_refused_requests(state: NodeState, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
+    """Yield a broken link for each refusal that concerns a whole contract or channel."""
+    for trial in list_refusals(state):
+        if not trial.collection:
+            yield BrokenLink(
+                "requests",
+                state,
+                describe_refusal(state, trial),
+                (trial.channel,),
+                trial.contract,
+                error=trial.detail,
+                is_unconfirmed=not is_confirmed(state, trial, states),
+                step=_STEPS[trial.reason],
+                is_refusal=True,
+            )
+
+
+def describe_refusal(state: NodeState, trial: ClientTrial) -> str:
+    """Return a clause about one of `list_refusals`."""
+    if trial.reason != NO_PLAN:
+        return f"{state.node} denies {state.node.organization}'s clients access to channel {trial.channel}"
+    subject = f"chaincode {trial.contract}"
+    if trial.collection:
+        subject = f"collection {trial.collection} of {subject}"
+    return f"{state.node} cannot find endorsers for {subject} on channel {trial.channel}"
+
+
+def is_confirmed(state: NodeState, trial: ClientTrial, states: Sequence[NodeState]) -> bool:
+    """Return whether one of `list_refusals` is a fault."""
+    if trial.refusals < _REPEATED:
+        return False
+    if trial.reason == NOT_WRITER and trial.signer == "admin":  # a policy may admit clients but no administrators
+        has_served_clients = any(counts.step == "endorsement" and counts.passed_at for counts in state.requests)
+        if has_served_clients and not any(counts.recent_refused for counts in state.requests):
+            return False
+    peers = [other for other in states if other.node.role == "peer" and other.find_figures(trial.channel)]
+    if trial.reason == NO_PLAN and _knows_all_endorsers(trial, peers):
+        return True
+    starting = [state, *peers] if trial.reason == NO_PLAN else [state]
+    return all(other.settled <= trial.asked for other in starting)
+
+
+def _knows_all_endorsers(trial: ClientTrial, peers: Sequence[NodeState]) -> bool:
+    """Return whether gossip has nothing left to announce."""
+    endorsers = [peer.organization for peer in trial.peers if peer.has_contract]
+    expected = [state.node.organization for state in peers]
+    return bool(expected) and all(endorsers.count(name) >= expected.count(name) for name in expected)
+
+
+def read_plan(states: Sequence[NodeState], service: Service, organization: str) -> PlanVerdict:
+    """Return what an organization's own peers say about an endorsement service. One peer with a plan is enough."""
+    peers = [state for state in states if (state.node.organization, state.node.role) == (organization, "peer")]
+    layouts: list[tuple[str, ...]] = []
+    verdicts = []
+    for state in peers:
+        if state.state == "down":
+            continue
+        plans = [trial for trial in list_trials(state) if _is_plan_for(trial, service) and trial.outcome == "accepted"]
+        layouts += (layout for trial in plans for layout in trial.layouts)
+        verdicts.append(PlanVerdict("yes") if plans else _find_refusal(state, states, service))
+    if any(verdict.answer == "yes" for verdict in verdicts):
+        parts = tuple(_convert_layout(layout, states, service) for layout in dict.fromkeys(layouts))
+        return PlanVerdict("yes", quorum=NodeQuorum(1, parts) if parts else None)
+    if verdicts and all(verdict.answer == "no" for verdict in verdicts):
+        return verdicts[0]
+    return PlanVerdict("unknown")
+
+
+def _is_plan_for(trial: ClientTrial, service: Service) -> bool:
+    return trial.subject == ("plan", service.channel, service.contract, "", "")
+
+
+def _find_refusal(state: NodeState, states: Sequence[NodeState], service: Service) -> PlanVerdict:
+    for link in find_refused_requests(state, states):
+        if service.channel in link.channels and link.contract in {"", service.contract} and not link.is_unconfirmed:
+            return PlanVerdict("no", link.reason)
+    return PlanVerdict("unknown")
+
+
+def _convert_layout(layout: Sequence[str], states: Sequence[NodeState], service: Service) -> NodeQuorum:
+    """Return the nodes that a layout needs. For an organization outside the preset, the plan is the only evidence."""
+    parts: list[NodeQuorum | LedgerNode] = []
+    for organization in dict.fromkeys(layout):
+        nodes = [state.node for state in states if state.node.organization == organization]
+        peers = tuple(node for node in nodes if node.role == "peer")
+        parts.append(NodeQuorum(min(layout.count(organization), len(peers)), peers))
+        parts += (node for node in nodes if node.release == f"cc-{service.contract}")
+    return NodeQuorum(len(parts), tuple(parts))
+
+
+def has_accepted_plans(state: NodeState) -> bool:
+    """Return whether a peer has made every plan that we asked for, in all of its channels."""
+    trials = list_trials(state)
+    return any(trial.stage == "plan" for trial in trials) and all(trial.outcome == "accepted" for trial in trials)
+
+
+def describe_untested(states: Sequence[NodeState]) -> str:
+    """Return a clause about the organizations for which no request was made as a client, or an empty string.
+
+    Nodes that do not respond are left out, because they are reported anyway.
+    """
+    tested = set()
+    reasons: dict[str, str] = {}
+    for state in states:
+        if state.state != "ready" or not state.node.managed:
+            continue
+        trials = list_trials(state)
+        detail = next((trial.detail for trial in trials if trial.outcome == "unasked"), "")
+        if detail:
+            reasons.setdefault(state.node.organization, detail)
+        elif trials:
+            tested.add(state.node.organization)
+    untested = {organization: reason for organization, reason in reasons.items() if organization not in tested}
+    if untested:
+        names = join_names(list(untested), most=3)
+        return f"client requests were not tested for {names}, because {next(iter(untested.values()))}"
+    has_responding_peer = any(state.node.role == "peer" and state.has_answered and state.figures for state in states)
+    if has_responding_peer and not tested:
+        return "client requests were not tested, because the snapshot is from an earlier version"
+    return ""
