@@ -57,7 +57,8 @@ class ClientTrial:
     - `height`: the number of the node's latest block in the channel, if it told us.
     - `layouts`: the combinations of endorsers in an accepted plan, with an organization's name for each signature. It
       is empty if there are too many.
-    - `peers`: the peers that the node knew when it refused a plan.
+    - `peers`: the peers that the node knew when it refused a plan. `participants` are the organizations that the
+      preset puts into the channel.
     - `log`: the errors about a missing channel that the node logged when it started.
     """
 
@@ -75,6 +76,7 @@ class ClientTrial:
     height: int | None = None
     layouts: tuple[tuple[str, ...], ...] = ()
     peers: tuple[KnownPeer, ...] = ()
+    participants: tuple[str, ...] = ()
     log: tuple[str, ...] = ()
 
     @property

@@ -68,9 +68,31 @@ def list_refusals(state: NodeState) -> list[ClientTrial]:
     return [trial for trial in list_trials(state) if trial.outcome == "refused" and trial.reason in _STEPS]
 
 
-def find_refused_requests(state: NodeState, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
-    """Yield a broken link for each refusal that concerns a whole contract or channel."""
+def list_unknown_peers(trial: ClientTrial, states: Sequence[NodeState]) -> list[NodeState]:
+    """Return the peers of the organizations that should be in a channel, but of which a refusing peer knows none."""
+    known = {peer.organization for peer in trial.peers}
+    peers = [state for state in states if state.node.role == "peer" and state.node.organization not in known]
+    return [state for state in peers if state.node.organization in trial.participants]
+
+
+def list_own_refusals(state: NodeState, states: Sequence[NodeState]) -> list[ClientTrial]:
+    """Return the refusals that are not just the result of other peers that are down or out of sight."""
+    refusals = []
     for trial in list_refusals(state):
+        unknown = list_unknown_peers(trial, states) if trial.reason == NO_PLAN else []
+        if not unknown or any(_is_serving(other, trial.channel) for other in unknown):
+            refusals.append(trial)
+    return refusals
+
+
+def _is_serving(state: NodeState, channel: str) -> bool:
+    figures = state.find_figures(channel)
+    return state.state == "ready" and figures is not None and find_unloaded_channel(state) is None
+
+
+def find_refused_requests(state: NodeState, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
+    """Yield a broken link for each of a peer's own refusals that concerns a whole contract or channel."""
+    for trial in list_own_refusals(state, states):
         if not trial.collection:
             yield BrokenLink(
                 "requests",
@@ -141,9 +163,10 @@ def _is_plan_for(trial: ClientTrial, service: Service) -> bool:
 
 
 def _find_refusal(state: NodeState, states: Sequence[NodeState], service: Service) -> PlanVerdict:
-    for link in find_refused_requests(state, states):
-        if service.channel in link.channels and link.contract in {"", service.contract} and not link.is_unconfirmed:
-            return PlanVerdict("no", link.reason)
+    for trial in list_refusals(state):
+        is_about_service = trial.channel == service.channel and trial.contract in {"", service.contract}
+        if is_about_service and not trial.collection and is_confirmed(state, trial, states):
+            return PlanVerdict("no", describe_refusal(state, trial))
     return PlanVerdict("unknown")
 
 

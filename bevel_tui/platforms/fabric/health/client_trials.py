@@ -196,7 +196,8 @@ class _ChannelClient:
         capable = discovery_messages.read_peers(endorsers)
         peers = discovery_messages.read_peers(everyone)
         known = (KnownPeer(find_msp_owner(ids, peer.msp), peer.endpoint, peer in capable) for peer in peers)
-        return replace(trial, peers=tuple(known))
+        participants = next(one.participants for one in channels(self.session.network) if one.name == self.channel)
+        return replace(trial, peers=tuple(known), participants=participants)
 
     async def _discover(self, queries: Sequence[bytes], signer: Signer) -> list[bytes]:
         connection = await connect_node(self.session)

@@ -50,7 +50,7 @@ async def read_hashes(
     """Return the hashes of the blocks that the node delivers."""
     msp = find_msp_id(list_custom_msp_ids(network), node.organization)
     signer = Signer(msp, secret["signcerts"], secret["keystore"])
-    requests = [_make_request(channel, number, signer) for channel, number in blocks]
+    requests = [make_seek_request(channel, number, signer) for channel, number in blocks]
     named = replace(target, host=f"{node.release}.{node.namespace}")  # a name in the node's certificate
     async with connect_grpc(named, secret["tlscacerts"].decode()) as connection:
         responses = await connection.call_all(DELIVER[node.role], requests, target.timeout)
@@ -62,7 +62,8 @@ async def read_hashes(
     return hashes
 
 
-def _make_request(channel: str, number: int, signer: Signer) -> bytes:
+def make_seek_request(channel: str, number: int, signer: Signer) -> bytes:
+    """Build the signed Deliver request for one block."""
     position = encode((3, encode((1, number))))
     options = ((3, _FAIL_IF_NOT_READY), (4, _BEST_EFFORT), (5, _HEADER_WITH_SIGNATURES))
     seek_info = encode((1, position), (2, position), *options)

@@ -22,7 +22,7 @@ from bevel_tui.platforms.fabric import gateway_messages as messages
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
 from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
-from bevel_tui.sandbox.ledgers.fabric import blocks, replication
+from bevel_tui.sandbox.ledgers.fabric import blocks, replication, unloaded_channels
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_endorsed
 from bevel_tui.sandbox.ledgers.fabric.config_messages import encode_config, encode_definitions
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
@@ -51,7 +51,7 @@ class _Call:
     arguments: list[bytes]
 
 
-def _open_channel(world: World, component: Component, name: str, creator: bytes, signed: bytes) -> SimulatedChannel:
+def open_channel(world: World, component: Component, name: str, creator: bytes, signed: bytes) -> SimulatedChannel:
     """Authenticate a request and return its channel as the peer knows it, or raise GrpcError.
 
     `signed` is a protobuf message with the content in field 1 and the creator's signature in field 2.
@@ -81,7 +81,7 @@ def _read_call(world: World, component: Component, signed: bytes, proposal_paylo
     header = read_bytes(signed, 1, 1)
     creator = read_bytes(header, 2, 1)
     channel_name = read_text(header, 1, 4)
-    channel = _open_channel(world, component, channel_name, creator, signed)
+    channel = open_channel(world, component, channel_name, creator, signed)
     specification = read_bytes(proposal_payload, 1, 1)
     name = read_text(specification, 2, 2)
     definition = channel.committed.get(name) or _SYSTEM_CHAINCODES.get(name)
@@ -163,13 +163,18 @@ def _build_endorsement_error(failures: list[bytes], status: Status = Status.ABOR
     return GrpcError(status, message, encode((1, status), (2, message), *details))
 
 
+def encode_chain_info(channel: SimulatedChannel) -> bytes:
+    """Encode the BlockchainInfo message for a channel."""
+    head = channel.head
+    newest = head.height - 1
+    return encode((1, head.height), (2, bytes.fromhex(head.hash_block(newest))), (3, head.get_header(newest)[0]))
+
+
 def _encode_response(world: World, call: _Call) -> bytes:
     """Encode the Response message for a call. Only system chaincodes return a payload."""
     payload = b""
     if (call.chaincode, call.arguments[:1]) == ("qscc", [b"GetChainInfo"]):
-        head = call.channel.head
-        newest = head.height - 1
-        payload = encode((1, head.height), (2, bytes.fromhex(head.hash_block(newest))), (3, head.get_header(newest)[0]))
+        payload = encode_chain_info(call.channel)
     elif (call.chaincode, call.arguments[:1]) == ("cscc", [b"GetChannelConfig"]):
         payload = encode_config(world, call.channel)
     elif (call.chaincode, call.arguments[:1]) == ("_lifecycle", [b"QueryChaincodeDefinitions"]):
@@ -195,6 +200,8 @@ def endorse(world: World, component: Component, request: bytes) -> bytes:
     If the request does not specify the endorsing organizations, use the smallest set that satisfies the policy.
     """
     signed = read_bytes(request, 3)
+    if unloaded_channels.is_unloaded(world, digest(component.certificate or b""), read_text(request, 2)):
+        raise _build_endorsement_error([])
     call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
     endorsers = [msp.decode(errors="replace") for msp in read_fields(request).get(4, ())]
     peers, failures = _find_peers(world, call, component, endorsers)
@@ -225,7 +232,12 @@ def submit(world: World, component: Component, request: bytes) -> bytes:
     settings = world.ledger(Ledgers).settings.get(component.pod["metadata"]["uid"], {})
     # A duration without a unit is interpreted as nanoseconds.
     is_timeout_too_short = settings.get("CORE_PEER_GATEWAY_BROADCASTTIMEOUT", "").isdecimal()
-    if is_timeout_too_short or leader is None or not can_connect(component.site, orderers[leader].site):
+    if (
+        channel.is_in_maintenance
+        or is_timeout_too_short
+        or leader is None
+        or not can_connect(component.site, orderers[leader].site)
+    ):
         raise GrpcError(Status.UNAVAILABLE, "no orderers could successfully process transaction")
     endorsers = [read_bytes(endorsement, 1) for endorsement in read_fields(read_bytes(action, 2)).get(2, ())]
     creator = make_creator(read_text(call.creator, 1), read_bytes(call.creator, 2))
@@ -238,7 +250,7 @@ def submit(world: World, component: Component, request: bytes) -> bytes:
 
 def report_status(world: World, component: Component, signed: bytes) -> bytes:
     """Handle a Gateway.CommitStatus request."""
-    channel = _open_channel(world, component, read_text(signed, 1, 2), read_bytes(signed, 1, 3), signed)
+    channel = open_channel(world, component, read_text(signed, 1, 2), read_bytes(signed, 1, 3), signed)
     for number, block in enumerate(channel.blocks, start=1):
         if block.transaction["id"] == read_text(signed, 1, 1):
             return encode((1, block.code), (2, number))

@@ -7,6 +7,8 @@ import base64
 from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.ledgers.fabric.deliver import DELIVER_METHODS
+from bevel_tui.sandbox.ledgers.fabric.discovery import DISCOVER, discover
+from bevel_tui.sandbox.ledgers.fabric.endorser import PROCESS_PROPOSAL, process_proposal
 from bevel_tui.sandbox.ledgers.fabric.gateway import METHODS
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.metrics import render_metrics_page
@@ -68,6 +70,6 @@ def _handle_ca_request(
 
 SERVICES = PlatformServices(
     http={"fabric-operations": _handle_operations_request, "fabric-ca": _handle_ca_request},
-    grpc=METHODS | DELIVER_METHODS,
+    grpc=METHODS | DELIVER_METHODS | {DISCOVER: discover, PROCESS_PROPOSAL: process_proposal},
     pods={"healthz": lambda world, component: '{"status":"OK"}'},
 )

@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import partial
 
 from bevel_tui.records.objects import Object
-from bevel_tui.sandbox.ledgers.fabric import blocks, replication
+from bevel_tui.sandbox.ledgers.fabric import blocks, replication, unloaded_channels
 from bevel_tui.sandbox.ledgers.fabric.ledger_files import generate_files, load_copies
 from bevel_tui.sandbox.ledgers.fabric.ledgers import LedgerDisk, Ledgers, SimulatedChannel
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
@@ -27,6 +27,7 @@ async def start_peer(context: PodContext) -> None:
         return
     if mount_volume(context, peer, is_orderer=False) and not ledgers.volumes[peer].copies:
         ledgers.installed.pop(peer, None)
+    unloaded_channels.load_channels(context, peer)
     for channel in ledgers.channels.values():
         if panic := replication.find_peer_panic(world, channel, peer, blocks.RunningNode(context.site, context.pod)):
             raise context.fail(panic, 2)

@@ -1,0 +1,71 @@
+"""Simulates peers whose state database refuses a committed value.
+
+Such a peer panics, and fails to load the channel when it starts again. It logs that once and carries on, so its pod is
+ready, and its metrics still have the ledger's height [hyperledger/fabric: core/peer/peer.go].
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field
+
+from bevel_tui.sandbox.ledgers.common.log_formats import format_fabric_line
+from bevel_tui.sandbox.ledgers.fabric import blocks, replication
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.workloads.active_faults import target_matches
+from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.fault import Fault
+from bevel_tui.sandbox.workloads.shared_state import World
+
+_ERROR = "error handling CouchDB request. Error:document_too_large,  Status Code:413,  Reason:order-1"
+
+
+@dataclass(slots=True)
+class RefusingDatabases:
+    """The `peers` whose database refuses the value, and the (peer, channel) pairs that are therefore `unloaded`."""
+
+    peers: set[str] = field(default_factory=set)
+    unloaded: set[tuple[str, str]] = field(default_factory=set)
+
+
+def is_unloaded(world: World, peer: str, channel: str) -> bool:
+    """Return whether a peer has started without one of its channels."""
+    return (peer, channel) in world.ledger(RefusingDatabases).unloaded
+
+
+def load_channels(context: PodContext, peer: str) -> None:
+    """Let a starting peer load its channels, or fail to."""
+    world = context.world
+    databases = world.ledger(RefusingDatabases)
+    for name, channel in world.ledger(Ledgers).channels.items():
+        if is_unloaded(world, peer, name):
+            databases.unloaded.remove((peer, name))
+            if channel.outsiders.pop(peer, None) is not None:
+                channel.peers.add(peer)
+        if peer in databases.peers and peer in channel.peers:
+            channel.outsiders[peer] = replication.read_copy(world, channel, peer).height
+            channel.peers.remove(peer)
+            databases.unloaded.add((peer, name))
+            line = format_fabric_line(1, "peer", "Initialize", f"Failed to load ledger {name}({_ERROR})")
+            context.log(line.replace(" INFO ", " ERRO "))
+
+
+async def _refuse_value(world: World, servers: object, target: str) -> Callable[[], Awaitable[None]]:
+    running = blocks.running_nodes(world, blocks.PEER_PORT)
+    peers = {peer for peer, node in running.items() if target_matches(target, node.site.name, node.pod)}
+    world.ledger(RefusingDatabases).peers |= peers
+    for peer in peers:
+        running[peer].crash(world, blocks.PEER_PORT, f"panic: error during commit to txmgr: {_ERROR}")
+
+    async def heal() -> None:
+        world.ledger(RefusingDatabases).peers -= peers
+        for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
+            if peer in peers:
+                node.crash(world, blocks.PEER_PORT)
+
+    return heal
+
+
+UNLOADED_CHANNEL = Fault(
+    "channel-unloaded", "LEDGER-LOAD", "a Fabric peer restarts without its channels", script=_refuse_value
+)
