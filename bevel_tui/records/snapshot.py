@@ -381,6 +381,8 @@ class LedgerMetrics:
     gapped: int = 0
     #: the highest block of the node or any of its peers
     best_height: int | None = None
+    #: whether `waiting` also counts the transactions behind a nonce gap
+    includes_gapped: bool = False
 
 
 #: the stages at which a node processes a client's transaction

@@ -26,8 +26,8 @@ class DiscoveredPeer(NamedTuple):
 
 def make_plan_query(channel: str, chaincode: str, collection: str = "") -> bytes:
     """Build the query for an endorsement plan. With `collection`, it is for a call that only writes to that."""
-    # no_private_reads and disregard_namespace_policy, as the Gateway service sets them for such a call
-    options = ((2, collection), (3, 1), (6, 1)) if collection else ()
+    # with no_private_reads, the endorsers need not be members of the collection
+    options = ((2, collection), (3, 1)) if collection else ()
     return encode((1, channel), (4, encode((1, encode((1, encode((1, chaincode), *options)))))))
 
 
