@@ -62,6 +62,7 @@ def test_an_unused_second_peer_helps_no_client(passed, blocked):
 def test_besu_counts_only_the_errors_of_the_node(error, blocked):
     snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
     snapshot = count(snapshot, "fund/member-fund-1", write_sends(20), write_sends(26, **{error: 6}))
+    snapshot = count(snapshot, "bank/member-bank-1", write_sends(0), write_sends(1))
     assert evaluate_health(snapshot, snapshot.networks[0]).blocked == blocked
 
 
@@ -88,7 +89,7 @@ def test_a_broken_object_on_the_link_explains_its_failures():
     ("pages", "release", "roots"),
     [
         ((write_calls("Endorse", 3), write_calls("Endorse", 9)), "cc-assets", [("CHANGED", "error")]),
-        (("", write_calls("Endorse", Aborted=6)), "peer0", [("CHANGED", "warning")]),
+        (("", write_calls("Endorse", Aborted=6)), "peer0", [("CHANGED", "error")]),
         (("", write_calls("Submit", Unavailable=6)), "carrier-ca", [("LEDGER-REQUESTS", "error")]),
         (("", write_calls("Submit", OK=6)), "peer0", []),
     ],

@@ -12,15 +12,15 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.health.model import Answer, BrokenLink
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
-from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_MEMBER, NOT_WRITER, UNKNOWN_CLIENT, ClientTrial
+from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_WRITER, ClientTrial
 from bevel_tui.records.text.enumerations import join_names
 
 #: the `step` of the broken links that trials reveal
 LOAD_STEP = "load"
 PLAN_STEP = "plan"
 ACCESS_STEP = "access"
-TRIAL_STEPS = frozenset({LOAD_STEP, PLAN_STEP, ACCESS_STEP})
-_STEPS = {NO_PLAN: PLAN_STEP, NOT_WRITER: ACCESS_STEP, NOT_MEMBER: ACCESS_STEP, UNKNOWN_CLIENT: ACCESS_STEP}
+WALLET_STEP = "wallet"
+TRIAL_STEPS = frozenset({LOAD_STEP, PLAN_STEP, ACCESS_STEP, WALLET_STEP})
 _REPEATED = 2
 
 
@@ -64,8 +64,14 @@ def find_unloaded_channel(state: NodeState) -> BrokenLink | None:
 
 
 def list_refusals(state: NodeState) -> list[ClientTrial]:
-    """Return the trials in which a peer that serves the channel refused what every client needs."""
-    return [trial for trial in list_trials(state) if trial.outcome == "refused" and trial.reason in _STEPS]
+    """Return the trials in which a node refused what every client needs, except for a missing channel."""
+    return [trial for trial in list_trials(state) if trial.outcome == "refused" and trial.reason != NO_CHANNEL]
+
+
+def _name_step(trial: ClientTrial) -> str:
+    if trial.stage == "wallet":
+        return WALLET_STEP
+    return PLAN_STEP if trial.reason == NO_PLAN else ACCESS_STEP
 
 
 def list_unknown_peers(trial: ClientTrial, states: Sequence[NodeState]) -> list[NodeState]:
@@ -98,17 +104,19 @@ def find_refused_requests(state: NodeState, states: Sequence[NodeState]) -> Iter
                 "requests",
                 state,
                 describe_refusal(state, trial),
-                (trial.channel,),
+                (trial.channel,) if trial.channel else (),
                 trial.contract,
                 error=trial.detail,
                 is_unconfirmed=not is_confirmed(state, trial, states),
-                step=_STEPS[trial.reason],
+                step=_name_step(trial),
                 is_refusal=True,
             )
 
 
 def describe_refusal(state: NodeState, trial: ClientTrial) -> str:
     """Return a clause about one of `list_refusals`."""
+    if trial.stage == "wallet":
+        return f"{state.node} fails {trial.request}, which wallets call before they send a transaction"
     if trial.reason != NO_PLAN:
         return f"{state.node} denies {state.node.organization}'s clients access to channel {trial.channel}"
     subject = f"chaincode {trial.contract}"

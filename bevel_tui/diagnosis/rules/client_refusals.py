@@ -1,7 +1,7 @@
-"""Explain why a Fabric peer refuses our own request as a client.
+"""Explain why a node refuses our own request as a client.
 
-The discovery service gives no reason, so the cause comes from other evidence: the peers that the refusing peer knows,
-those that can run the chaincode, the committed policy, and the peer's startup log.
+Fabric's discovery service gives no reason, so the cause comes from other evidence: the peers that the refusing peer
+knows, those that can run the chaincode, the committed policy, and the peer's startup log.
 """
 
 from __future__ import annotations
@@ -67,6 +67,7 @@ _RESTORE_WRITERS = (
     "Check the Writers policies of the channel's Application group and of the organization, and correct them with a "
     "channel update."
 )
+_COMPARE_OPTIONS = "Read the node's log, and compare its RPC options and its genesis with the preset:"
 
 
 class _Refusal(NamedTuple):
@@ -158,13 +159,13 @@ def _report_group(health: Health, refusals: Sequence[_Refusal]) -> FindingDraft:
     state, trial, explanation, remedy = refusals[0]
     others = {one.state.node: one.state for one in refusals if one.state is not state}
     also = f" (also at {join_node_names(list(others.values()))})" if others else ""
-    evidence = [f"{state.node}, asked as {trial.signer}: {trial.detail}"]
+    evidence = [f"{state.node}, asked as {trial.signer or 'a client'}: {trial.detail}"]
     for peer in trial.peers:
         ability = "can run" if peer.has_contract else "cannot run"
         evidence.append(f"{state.node} knows {peer.endpoint} of {peer.organization}, which {ability} {trial.contract}")
     is_fault = any(is_confirmed(one.state, one.trial, health.nodes) for one in refusals)
     return _locate(state).report(
-        LEDGER_PLAN if trial.reason == NO_PLAN else LEDGER_DENIED,
+        _choose_code(trial),
         f"{describe_refusal(state, trial)}{also}. {explanation}",
         remedy,
         evidence=evidence[:_MAX_EVIDENCE_LINES],
@@ -173,10 +174,19 @@ def _report_group(health: Health, refusals: Sequence[_Refusal]) -> FindingDraft:
     )
 
 
+def _choose_code(trial: ClientTrial) -> str:
+    if trial.stage == "wallet":
+        return "LEDGER-REQUESTS"
+    return LEDGER_PLAN if trial.reason == NO_PLAN else LEDGER_DENIED
+
+
 def _explain_refusal(
     snapshot: Snapshot, network: NetworkFacts, health: Health, state: NodeState, trial: ClientTrial
 ) -> tuple[str, Remedy]:
     organization = state.node.organization
+    if trial.stage == "wallet":
+        remedy = Remedy(_COMPARE_OPTIONS, bevel_tui_command(network.name, "plan --diff"))
+        return f"The result is: {quote(trial.detail).rstrip('.')}.", remedy
     if trial.reason == NOT_WRITER:
         return "Their certificates are valid, but they are not among the channel's writers.", Remedy(_RESTORE_WRITERS)
     if trial.reason == NOT_MEMBER:
