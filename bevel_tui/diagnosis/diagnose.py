@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.causes.identical_changes import merge_identical_changes
 from bevel_tui.diagnosis.causes.more_evidence import add_evidence
 from bevel_tui.diagnosis.causes.outdated_log_lines import find_outdated_lines
 from bevel_tui.diagnosis.causes.path_explanations import explain_paths
-from bevel_tui.diagnosis.causes.root_causes import link_causes, order_findings
+from bevel_tui.diagnosis.causes.root_causes import escalate_warnings, link_causes, order_findings
 from bevel_tui.diagnosis.causes.server_errors import find_server_error
 from bevel_tui.diagnosis.causes.shared_causes import find_shared_causes
 from bevel_tui.diagnosis.causes.unexplained_faults import report_unexplained_faults
@@ -117,4 +117,5 @@ def _add_shared_causes(snapshot: Snapshot, findings: tuple[FindingDraft, ...]) -
 
 
 def _order(snapshot: Snapshot, findings: Iterable[FindingDraft]) -> list[FindingDraft]:
-    return list(order_findings(DependencyGraph(snapshot), {finding.id: finding for finding in findings}))
+    findings_by_id = escalate_warnings({finding.id: finding for finding in findings})
+    return list(order_findings(DependencyGraph(snapshot), findings_by_id))

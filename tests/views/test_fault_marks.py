@@ -40,7 +40,7 @@ NAMESPACE, WORKLOAD = "carrier-bes", "besu-node-member-carrier-1"
         ("certificate-expired", ["carrier/peer#1"]),
         ("couchdb-disk-full", ["carrier/peer#1"]),
         ("fabric-cut-outward", ["west>east"]),
-        ("fabric-dead-resolver-after-restart", ["carrier/peer#1"]),
+        ("fabric-dead-resolver-after-restart", ["west"]),
         ("fabric-hung-chaincode", ["carrier/chaincode#1"]),
         ("fabric-removed-orderers", ["supplychain/orderer#2", "supplychain/orderer#3"]),
         ("hung-orderer", ["supplychain/orderer#1"]),

@@ -65,7 +65,7 @@ def link_causes(snapshot: Snapshot, found: Iterable[FindingDraft]) -> tuple[Find
         reported[finding.id] = replace(finding, caused_by=search.find_reported_cause(finding))
     unreported = (finding for finding in search.findings.values() if finding.id not in reported)
     logs = [finding for finding in unreported if finding.code == "POD-LOG" and finding.severity != "info"]
-    ordered_findings = tuple(order_findings(graph, _escalate_warnings(_inherit_remedies(reported))))
+    ordered_findings = tuple(order_findings(graph, escalate_warnings(_inherit_remedies(reported))))
     return tuple(add_other_logs(graph, ordered_findings, logs))
 
 
@@ -390,7 +390,7 @@ def _inherit_remedies(findings_by_id: dict[str, FindingDraft]) -> dict[str, Find
     return inherited
 
 
-def _escalate_warnings(findings_by_id: dict[str, FindingDraft]) -> dict[str, FindingDraft]:
+def escalate_warnings(findings_by_id: dict[str, FindingDraft]) -> dict[str, FindingDraft]:
     """Turn warnings into errors if they cause an error."""
     errors = (finding for finding in findings_by_id.values() if finding.severity == "error")
     warnings = (one for error in errors for one in list_causes(error, findings_by_id) if one.severity == "warning")

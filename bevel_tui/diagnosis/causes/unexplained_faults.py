@@ -12,7 +12,7 @@ from itertools import islice
 
 from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
 from bevel_tui.diagnosis.causes.node_errors import find_exit_error
-from bevel_tui.diagnosis.finding import ClusterItem
+from bevel_tui.diagnosis.finding import ClusterItem, locate
 from bevel_tui.diagnosis.health.broken_path import sort_links
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
@@ -20,6 +20,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
+from bevel_tui.diagnosis.rules.dependencies import locate_finding
 from bevel_tui.records.commands import bevel_tui_command, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import ContainerStatus, Pod
@@ -43,7 +44,7 @@ def report_unexplained_faults(snapshot: Snapshot, findings: Sequence[FindingDraf
             continue
         if is_run_active(snapshot, network.name) or is_stopped(snapshot, network):
             continue
-        faults = list(_report_nodes(snapshot, network, health))
+        faults = list(_report_nodes(snapshot, network, health, findings))
         if any(one.kind == "Pod" for one in own):  # that says more than a warning that its node is not ready
             faults = [one for one in faults if one.severity == "error"]
         yield from faults
@@ -63,12 +64,17 @@ def _report_blocked_clients(network: NetworkFacts, health: Health) -> Iterator[F
             )
 
 
-def _report_nodes(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[FindingDraft]:
+def _report_nodes(
+    snapshot: Snapshot, network: NetworkFacts, health: Health, findings: Sequence[FindingDraft]
+) -> Iterator[FindingDraft]:
+    """Yield the restarting nodes. A warning about a node's pod, such as that it cannot be scheduled, is the cause."""
     for state in health.nodes:
         cluster = snapshot.cluster(state.cluster)
         finding = _report_node(network, health, cluster, state) if cluster else None
-        if finding:
-            yield finding
+        if cluster and finding:
+            pods = {locate(cluster, "Pod", pod) for pod in list_node_pods(cluster, state)}
+            causes = (one.id for one in findings if locate_finding(one) in pods and state.state == "down")
+            yield replace(finding, caused_by=next(causes, None))
 
 
 def _report_node(
@@ -94,7 +100,7 @@ def _report_node(
     finding = _locate_node(state).report(
         RESTART,
         f"Node {state.node} is not ready{effect}.",
-        "Unless another finding is about its pod, it may only be restarting. Wait a minute, then run:",
+        "It may only be restarting. Wait a minute, then run:",
         command=bevel_tui_command(network.name, "diagnose"),
     )
     return finding if is_blocking else replace(finding, severity="warning")
