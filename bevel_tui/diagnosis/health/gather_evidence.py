@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.configuration.readings import list_blocking_settings
+from bevel_tui.diagnosis.configuration.readings import list_blocking_settings, list_channel_members
 from bevel_tui.diagnosis.health.chain_facts import ChainFacts
 from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
 from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
@@ -44,6 +44,7 @@ def gather_evidence(
         block_age=chain.block_age,
         testimony=chain.testimony,
         never_joined=never_joined,
+        channel_members={name: list_channel_members(snapshot, network.name, name) or set() for name in health.channels},
         lost_clusters=frozenset(list_failing_clusters(snapshot, shape, health)),
         links=health.broken_links,
         cuts=health.cuts,

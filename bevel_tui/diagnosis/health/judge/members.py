@@ -110,11 +110,13 @@ def _use_listed_voters(evidence: Evidence, service: Service) -> Service:
 
 
 def _drop_never_joined(evidence: Evidence, service: Service) -> Service:
-    """Return an endorsement service without the organizations that the ledger does not know yet."""
+    """Return an endorsement service without the organizations that have not been admitted to its channel yet."""
     if service.kind != "endorsement":
         return service
     quorum = service.quorum
-    parts = tuple(part for part in quorum.parts if not _has_only(part, evidence.never_joined))
+    admitted = evidence.channel_members.get(service.channel, ())
+    outside = frozenset(node for node in evidence.never_joined if node.organization not in admitted)
+    parts = tuple(part for part in quorum.parts if not _has_only(part, outside))
     if not parts or len(parts) == len(quorum.parts):
         return service
     is_majority = quorum.needed == count_majority(len(quorum.parts))
