@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.configuration.readings import list_blocking_settings, list_channel_members
+from bevel_tui.diagnosis.configuration.readings import list_blocking_settings, list_channel_members, list_configurations
 from bevel_tui.diagnosis.health.chain_facts import ChainFacts
 from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
 from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
@@ -57,12 +57,17 @@ def gather_evidence(
     return replace(evidence, obstacles=(*chain.obstacles, *_list_obstacles(snapshot, network, health, evidence)))
 
 
-def list_untested(states: Sequence[NodeState]) -> Iterator[str]:
+def list_untested(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> Iterator[str]:
     """Yield a clause for each kind of test that could not be made, with the first reason."""
     reads = [read for state in states for read in state.relayed if read.state == "unasked"]
     if reads:
         senders = join_names(list(dict.fromkeys(read.organization for read in reads)), most=3)
         yield f"connections from {senders} to other organizations were not tested ({quote(reads[0].detail)})"
+    unread = [one for one in list_configurations(snapshot, network.name) if one.unread]
+    if unread:
+        subjects = (f"chaincode {one.contract}" if one.contract else f"channel {one.channel}" for one in unread)
+        names = join_names(list(dict.fromkeys(subjects)), most=3) if unread[0].channel else "the ledger"
+        yield f"the configuration of {names} was not read ({quote(unread[0].unread)})"
 
 
 def _list_services(shape: LedgerShape, never_joined: frozenset[LedgerNode]) -> Sequence[Service]:
