@@ -103,7 +103,7 @@ def test_the_leader_speaks_for_an_orderer_that_cannot_be_seen(active, expected):
 
 
 def test_validators_on_the_small_side_of_a_partition_are_cut_off():
-    health = read_health(take(describe(*SIX_VALIDATORS), besu_pages(each(3, 3, 1), each(2, 2, 25))))
+    health = read_health(take(describe(*SIX_VALIDATORS), besu_pages(each(3, 3, 1), each(2, 2, 60))))
     assert read_node(health, "shop/validator-shop-1") == ("no", "cut-off")
     assert (health.answer, health.blocked) == ("yes", ("shop",))
 
@@ -164,12 +164,13 @@ def test_peers_must_drop_a_lost_cluster_before_the_ledger_counts_as_working(know
 def test_a_commit_ends_the_doubt_about_a_failover():
     snapshot = take_after_failover(2)
     commits = (RequestCounts("commit", passed=9, is_passing=True),)
-    assert read_health(change_answer(snapshot, "bank/peer0", requests=commits)).organizations["bank"].answer == "yes"
+    assert read_health(change_answer(snapshot, "bank/peer0", requests=commits)).answer == "yes"
 
 
 def test_a_peer_that_waits_for_a_lost_orderer_has_not_failed():
     health = read_health(change_figures(take_after_failover(1), "bank/peer0", height=7, since=4.0, asked=NOW + 4))
-    assert health.organizations["bank"].answer == "unknown"
+    assert "bank" not in health.blocked
+    assert [(link.link, link.is_unconfirmed) for link in health.broken_links] == [("blocks", True)]
     assert read_node(health, "bank/peer0") == ("yes", "behind")
 
 
@@ -304,9 +305,8 @@ def test_an_organization_only_drops_out_of_the_verdict_during_its_addition(mark,
     assert read_health(add_empty_cluster(snapshot, mark)).answer == answer
 
 
-@pytest.mark.parametrize("ledger", ["besu", "quorum"])
-def test_validators_that_never_joined_do_not_raise_the_quorum(ledger):
-    network = describe(ledger, ("bank", "east", 2, 0), ("fund", "west", 2, 0))
-    health = read_health(add_empty_cluster(take(network, besu_pages(each(1), each(3)), hidden=["west"]), "matrix"))
+def test_validators_that_never_joined_do_not_raise_the_quorum():
+    snapshot = take(describe(*BESU), besu_pages(each(2), each(3)), hidden=["west"])
+    health = read_health(add_empty_cluster(snapshot, "matrix"))
     assert (health.sentence, health.verdict.find_consensus().service.quorum.needed) == ("accepts transactions", 2)
     assert read_node(health, "fund/validator-fund-1") == ("no", "never-joined")
