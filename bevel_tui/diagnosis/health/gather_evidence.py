@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.configuration.readings import list_blocking_settings, list_channel_members, list_configurations
 from bevel_tui.diagnosis.health.chain_facts import ChainFacts
+from bevel_tui.diagnosis.health.client_trials import describe_untested
 from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
 from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
 from bevel_tui.diagnosis.health.judge.evidence import Evidence, Obstacle
@@ -59,6 +60,8 @@ def gather_evidence(
 
 def list_untested(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> Iterator[str]:
     """Yield a clause for each kind of test that could not be made, with the first reason."""
+    if clause := describe_untested(states):
+        yield clause
     reads = [read for state in states for read in state.relayed if read.state == "unasked"]
     if reads:
         senders = join_names(list(dict.fromkeys(read.organization for read in reads)), most=3)

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
 
+from bevel_tui.diagnosis.health.client_trials import find_unloaded_channel
 from bevel_tui.diagnosis.health.forks import find_diverged_nodes
 from bevel_tui.diagnosis.health.joined_chain import find_chain_link
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures
@@ -90,7 +91,7 @@ class PathEvaluator:
             finders = [self._find_chain_link, *finders[finders.index(self._find_failed_check) :]]
         elif state.settled <= self._snapshot.taken:
             finders = [self._find_missing_channels, _find_missing_vote, self._find_left_channel, *finders]
-        for find in (self._find_invalid_certificate, *finders):
+        for find in (find_unloaded_channel, self._find_invalid_certificate, *finders):
             link = find(state)
             if link:
                 return link

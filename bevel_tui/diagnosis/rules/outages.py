@@ -13,6 +13,7 @@ from itertools import chain
 
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.health import joined_chain
+from bevel_tui.diagnosis.health.client_trials import TRIAL_STEPS
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.failed_relays import advise_on_relay, list_unexplained_relays
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, join_node_names
@@ -137,6 +138,8 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
     for broken in health.broken_links:
         state = broken.state
         check = broken.check
+        if broken.step in TRIAL_STEPS:  # `client_refusals` finds their causes
+            continue
         if (broken.link == "requests" and are_requests_explained) or health.list_similar_links(broken)[0] is not broken:
             continue
         if state.is_only_unready and state.node.organization in health.blocked:

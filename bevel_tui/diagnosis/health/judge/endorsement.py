@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.health.judge.evidence import EndorsementPlan
+from bevel_tui.diagnosis.health.client_trials import read_plan
 from bevel_tui.diagnosis.health.judge.members import Members
 from bevel_tui.diagnosis.health.lost_clusters import list_expected_peers
 from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, rank_availability
@@ -34,16 +34,14 @@ class EndorsementJudge:
         self._members = members
         self._evidence = members.evidence
         self._service = service
-        self._plans: dict[str, list[EndorsementPlan]] = {}
-        for plan in self._evidence.plans:
-            if (plan.channel, plan.contract) == (service.channel, service.contract):
-                self._plans.setdefault(plan.organization, []).append(plan)
         self._reports = list_peer_reports(self._evidence.nodes, service.channel)
         possible = members.list_possible(service)
         peers = {report.source.node: report.source for report in self._reports}
         peers |= {one.node: one for one in members.list_states(service) if one.node in possible}
         #: the peers on the channel that might be working
         self._peers = [state for state in peers.values() if state.node.role == "peer"]
+        organizations = {peer.node.organization for peer in self._peers}
+        self._plans = {name: read_plan(self._evidence.nodes, service, name) for name in organizations}
 
     def count_quorum(self) -> QuorumCount:
         """Return whether the service works for at least one organization, with the nodes on the strongest side."""
@@ -67,10 +65,10 @@ class EndorsementJudge:
     def _judge(self) -> Availability:
         service = self._service
         senders = {state.node.organization: state.cluster for state in self._peers}
-        verdicts = [self.judge_sender(organization, cluster) for organization, cluster in senders.items()]
-        best = max(verdicts, key=rank_availability, default=None)
-        if self._plans and best is not None and best.answer == "yes":
-            return best
+        verdicts = {name: self.judge_sender(name, cluster) for name, cluster in senders.items()}
+        if any(verdicts[name].answer == "yes" and plan.answer == "yes" for name, plan in self._plans.items()):
+            return YES
+        best = max(verdicts.values(), key=rank_availability, default=None)
         possible = self._members.list_possible(service)
         has_quorum = service.quorum.is_met(possible)
         needs_partners = not has_quorum or (service.needs_partners and (best is None or best.answer != "no"))
@@ -86,9 +84,10 @@ class EndorsementJudge:
 
     def judge_sender(self, organization: str, cluster: str) -> Availability:
         """Judge the service for one organization. The answer is "yes" if the organization does not use it."""
-        if all(peer.node.organization != organization for peer in self._peers):
+        plan = self._plans.get(organization)
+        if plan is None:
             return YES
-        service = self._choose_policy(organization)
+        service = self._choose_policy(plan.quorum)
         reachable = self._members.list_reachable(self._members.list_possible(service), cluster)
         has_cuts = any(cluster in cut for cut in self._evidence.cuts)
         if has_cuts and not (service.quorum.is_met(reachable) and self._reaches_voters(cluster)):
@@ -97,7 +96,9 @@ class EndorsementJudge:
         reachable = {node for node in reachable if node.organization not in unreached}
         if unreached and not service.quorum.is_met(reachable):
             return Availability("no", self._evidence.unreached_reasons[organization])
-        if organization in self._plans:
+        if plan.answer == "no":
+            return Availability("no", plan.reason)
+        if plan.quorum is not None:
             verdict = self._judge_plan(service, organization, cluster, reachable)
         else:
             verdict = self._judge_gossip(service, organization, cluster, reachable)
@@ -105,24 +106,14 @@ class EndorsementJudge:
             return Availability("unknown", f"{organization} may be unable to connect to enough endorsers")
         return verdict
 
-    def _choose_policy(self, organization: str) -> Service:
-        """Return the service with the quorum that applies to an organization's transactions."""
+    def _choose_policy(self, planned: NodeQuorum | None) -> Service:
+        """Return the service with the quorum of the ledger's plan, or else with that of the preset's policy."""
         service = self._service
-        if organization in self._plans:
-            layouts = [layout for plan in self._plans[organization] for layout in plan.layouts]
-            choices = tuple(NodeQuorum(len(layout), tuple(map(self._build_endorser, layout))) for layout in layouts)
-            return replace(service, quorum=NodeQuorum(1, choices))
+        if planned is not None:
+            return replace(service, quorum=planned)
         if service.with_partners is not None and not service.quorum.is_met(self._members.list_possible(service)):
             return replace(service, quorum=service.with_partners)
         return service
-
-    def _build_endorser(self, organization: str) -> NodeQuorum:
-        """Return the nodes that an organization needs to endorse. For a partner, there is only the plan's word."""
-        nodes = [node for node in self._members.states if node.organization == organization]
-        peers = tuple(node for node in nodes if node.role == "peer")
-        servers = [node for node in nodes if node.release == f"cc-{self._service.contract}"]
-        parts = (NodeQuorum(1, peers), *servers) if peers else ()
-        return NodeQuorum(len(parts), parts)
 
     def _reaches_voters(self, cluster: str) -> bool:
         for service in self._members.services:

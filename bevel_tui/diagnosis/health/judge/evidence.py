@@ -15,20 +15,6 @@ from bevel_tui.records.snapshot import ListedVoters
 
 
 @dataclass(frozen=True, slots=True)
-class EndorsementPlan:
-    """The ledger's response to the question of who would endorse a transaction from `organization`.
-
-    Each layout lists organizations whose endorsements are enough together. An empty `contract` stands for the channel's
-    default policy.
-    """
-
-    organization: str
-    channel: str
-    contract: str
-    layouts: tuple[tuple[str, ...], ...]
-
-
-@dataclass(frozen=True, slots=True)
 class Obstacle:
     """Something other than a missing node that stops transactions, such as a refused request or a channel's setting.
 
@@ -72,7 +58,6 @@ class Evidence:
     testimony: Mapping[LedgerNode, Participation] = field(default_factory=dict)
     never_joined: frozenset[LedgerNode] = frozenset()
     channel_members: Mapping[str, set[str]] = field(default_factory=dict)
-    plans: Sequence[EndorsementPlan] = ()
     obstacles: Sequence[Obstacle] = ()
     links: Sequence[BrokenLink] = ()
     cuts: frozenset[Direction] = frozenset()
