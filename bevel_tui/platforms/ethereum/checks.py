@@ -20,7 +20,7 @@ from bevel_tui.platforms.ethereum.consensus_limits import (
     quorum,
 )
 from bevel_tui.platforms.ethereum.names import NODE_CHARTS
-from bevel_tui.platforms.ethereum.node_figures import describe_metrics
+from bevel_tui.platforms.ethereum.node_figures import QUESTIONS, describe_metrics
 from bevel_tui.platforms.ethereum.probes import grows, json_rpc, mesh, peers, websocket
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
@@ -222,6 +222,7 @@ CHECKS = Checks(
     compare=(compare_ledgers, compare_nodes, mesh),
     common=_describe_ledger,
     node_metrics=describe_metrics,
+    questions=QUESTIONS,
     health=pod_checks,
     transaction=_prove_transaction,
     private_transaction=_prove_private_transaction,
