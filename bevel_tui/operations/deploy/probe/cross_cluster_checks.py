@@ -268,7 +268,11 @@ async def _check_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
     def revise(result: CheckResult) -> None:
         ctx.emit(CheckDone(step=step.id, result=result))
 
-    line = await check_ledger_health(ctx.proposal, ctx.clusters, results, revise, retry, holds_lease=True)
+    is_unchanged = not (ctx.progress.changed or ctx.proposal.removed or ctx.proposal.repairs)
+    is_unchanged = is_unchanged and not ctx.checks.pending_clusters
+    line = await check_ledger_health(
+        ctx.proposal, ctx.clusters, results, revise, retry, holds_lease=True, is_unchanged=is_unchanged
+    )
     if line.status == "failed":
         cause = await find_first_cause(ctx.proposal, ctx.clusters, results)
         if cause:

@@ -1,6 +1,7 @@
 """Compute the "Ledger" line, which summarizes the ledger's health at the end of `check` and of a deployment.
 
-It is derived from the same `Health` type as in `status`, but from a smaller snapshot.
+It is the line of `status`: the same queries feed the same judge. Only the objects that the judge does not read are left
+out of the snapshot.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.located_checks import list_revised_checks
 from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
 from bevel_tui.plan.decide.proposal import Proposal
@@ -29,9 +31,9 @@ from bevel_tui.plan.network_facts import describe_network
 from bevel_tui.platforms.common.pod_commands import FailedNodes
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.network_record import HOME
-from bevel_tui.records.objects import Object
-from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ProcessQueryResult, Snapshot
+from bevel_tui.records.network_record import HOME, inventory_name
+from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ProcessQueryResult, ReleaseState, Snapshot
 from bevel_tui.tasks import gather_all, gather_or_stop
 
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
@@ -50,6 +52,7 @@ async def check_ledger_health(
     retry: float,
     *,
     holds_lease: bool = False,
+    is_unchanged: bool = False,
 ) -> CheckResult:
     """Run the ``ledger-works`` check, taking the `results` of the other checks into account.
 
@@ -57,19 +60,21 @@ async def check_ledger_health(
     `retry` seconds on a failure, and once on a warning. The contracts are queried last.
 
     `revise` receives a new version of each result whose cause the other results and the nodes have narrowed down.
-    Set `holds_lease` if the caller is the run that is changing the network.
+    Set `holds_lease` if the caller is the run that is changing the network. If that run `is_unchanged`, only a node
+    that has just started is a reason to retry, so that one lucky reading does not hide a lasting fault.
     """
     loop = asyncio.get_running_loop()
     deadline = loop.time() + retry
     attempts = 0
     worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
-    # Other operators may not have deployed their nodes yet.
-    is_shared = holds_lease and not all(organization.managed for organization in proposal.network.organizations)
     while True:
         snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=holds_lease)
         (line,) = list_ledger_lines(snapshot)
         attempts += 1
-        is_final = is_shared if line.status == "failed" else attempts > 1
+        health = evaluate_health(snapshot, snapshot.networks[0])
+        awaits_others = holds_lease and _has_missing_operator(proposal, health)
+        is_lasting = is_unchanged and all(state.settled <= snapshot.taken for state in health.nodes)
+        is_final = (awaits_others or is_lasting) if line.status == "failed" else attempts > 1
         if _SEVERITY.get(line.status, 0) <= worst_other or is_final or loop.time() + _RETRY_INTERVAL_SECONDS > deadline:
             break
         end_observation()
@@ -78,7 +83,14 @@ async def check_ledger_health(
         revise(result)
     (line,) = list_ledger_lines(await _add_contract_responses(snapshot, clusters, retry))
     is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
-    return line.model_copy(update={"status": "warning"}) if is_shared and is_new_failure else line
+    return line.model_copy(update={"status": "warning"}) if awaits_others and is_new_failure else line
+
+
+def _has_missing_operator(proposal: Proposal, health: Health) -> bool:
+    """Return whether another operator may not have deployed its nodes yet, which is no failure of this deployment."""
+    others = {organization.name for organization in proposal.network.organizations if not organization.managed}
+    nodes = [state.node for state in health.nodes if state.node.organization in others]
+    return bool(others) and not (nodes and all(health.verdict.find(node).code == "working" for node in nodes))
 
 
 async def _add_contract_responses(
@@ -135,11 +147,16 @@ async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluste
 async def list_failed_nodes(
     proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult]
 ) -> FailedNodes:
-    """Return the nodes that are known not to take part, taking the `results` of the checks into account."""
+    """Return the nodes that are known not to take part or to be behind, given the `results` of the checks."""
     snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=False)
     end_observation()
     health = evaluate_health(snapshot, snapshot.networks[0])
-    return {(state.node.organization, state.node.release) for state in health.nodes if state.state == "down"}
+    failed = set()
+    for node in health.verdict.nodes:
+        participation = health.verdict.find(node)
+        if participation.answer == "no" or participation.code in ("behind", "syncing"):
+            failed.add((node.organization, node.release))
+    return failed
 
 
 async def _read_snapshot(
@@ -152,6 +169,9 @@ async def _read_snapshot(
     facts = describe_network(network, dump(network), plan, recorded_state)
     reads = (_read_cluster(facts, access, holds_lease=holds_lease) for access in clusters.values())
     snapshot = Snapshot(time.time(), await gather_or_stop(*reads), (facts,), tuple(results))
+    if not holds_lease and any(one.node.managed and one.state != "ready" for one in list_node_states(snapshot, facts)):
+        reads = (_add_installations(facts, cluster, clients[cluster.cluster]) for cluster in snapshot.clusters)
+        snapshot = replace(snapshot, clusters=await gather_or_stop(*reads))
     answers, figures = await recount_requests(snapshot, facts, clients, await query_nodes(snapshot, facts, clients))
     snapshot = await _add_measurements(replace(snapshot, answers=answers, ledgers=figures), clients)
     if recorded_state is None or not needs_listed_voters(evaluate_health(snapshot, facts)):
@@ -184,17 +204,34 @@ async def _read_cluster(network: NetworkFacts, access: ConnectedCluster, *, hold
     )
 
 
+async def _add_installations(network: NetworkFacts, cluster: ClusterSnapshot, client: ClusterClient) -> ClusterSnapshot:
+    """Add what tells a lost node from one that has never joined. A deployment has just installed all of them."""
+    claims, inventories, records = await gather_or_stop(
+        _list_objects(client, "PersistentVolumeClaim", "v1", cluster.namespaces),
+        _list_objects(client, "ConfigMap", "v1", [HOME], fields=f"metadata.name={inventory_name(network.name)}"),
+        _list_objects(client, "Secret", "v1", cluster.namespaces, labels="owner=helm,status!=superseded"),
+    )
+    releases = []
+    for record in map(KubeObject, records or ()):
+        name = record.labels.get("name", "")
+        releases.append(ReleaseState(str(record.namespace), name, 0, record.labels.get("status", "unknown")))
+    # The records hold the releases' values, so the snapshot only notes that they could be read.
+    lists = {"PersistentVolumeClaim": claims, "ConfigMap": inventories, "Secret": None if records is None else ()}
+    objects = {kind: listed for kind, listed in lists.items() if listed is not None}
+    return replace(cluster, objects={**cluster.objects, **objects}, releases=tuple(releases))
+
+
 def _list_node_namespaces(network: NetworkFacts, cluster: str) -> list[str]:
     steps = (step for step in network.steps if step.cluster == cluster and step.managed)
     return sorted({str(step.namespace) for step in steps if step.organization and step.release})
 
 
 async def _list_objects(
-    client: ClusterClient, kind: str, api_version: str, namespaces: Iterable[str]
+    client: ClusterClient, kind: str, api_version: str, namespaces: Iterable[str], **selectors: str
 ) -> tuple[Object, ...] | None:
     """List the objects of a kind across `namespaces`, or return None if they cannot be read."""
     try:
-        lists = await gather_all(client.list(api_version, kind, name or None) for name in namespaces)
+        lists = await gather_all(client.list(api_version, kind, name or None, **selectors) for name in namespaces)
         return tuple(obj for listed in lists for obj in listed)
     except ApiError:
         return None
