@@ -7,7 +7,7 @@ tells the user what to do next. It does not affect exit codes, which are based o
 from __future__ import annotations
 
 from collections.abc import Container, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from bevel_tui.diagnosis.health.evaluate import EARLIER_STATUS_FACT, evaluate_health
@@ -16,13 +16,13 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.network_presence import (
+    has_claims,
     is_installed,
     is_run_active,
     is_stopped,
     list_observed_steps,
     may_be_deployed,
 )
-from bevel_tui.diagnosis.rules.helm import has_claims
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
 from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.text.enumerations import join_names
@@ -98,8 +98,6 @@ class NetworkState:
     sentence: str
     reason: str = ""
     has_waiting_run: bool = False
-    #: the start of a `sentence` that goes on to name a problem
-    verdict: str = field(default="", compare=False)
 
     @property
     def word(self) -> str:
@@ -188,7 +186,7 @@ def list_unfinished(states: Mapping[str, NetworkState]) -> list[str]:
 
 def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool, was_seen: bool) -> NetworkState:
     network = snapshot.networks[0]
-    if is_run_active(snapshot, network.name):
+    if is_run_active(snapshot, network.name) and not evaluate_health(snapshot, network).is_down:
         domains = _list_manual_domains(network, _list_clusters_awaiting_dns(snapshot, network))
         return replace(_describe_awaited_records(domains), has_waiting_run=True) if domains else _DEPLOYING
     if is_stopped(snapshot, network):
@@ -391,7 +389,5 @@ def _evaluate_ledger(line: CheckResult | None, reason: str, *, error: str) -> Ne
         return NetworkState("degraded", f"{sentence}, but not from {join_names(blocked, most=3)}", reason)
     if error or line.status != "ok":
         problem = reason or error
-        return NetworkState(
-            "degraded", f"{sentence}, but {problem}" if problem else f"Ledger {line.summary}", verdict=sentence
-        )
+        return NetworkState("degraded", f"{sentence}, but {problem}" if problem else f"Ledger {line.summary}")
     return NetworkState("running", sentence)

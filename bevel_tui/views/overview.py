@@ -26,6 +26,8 @@ State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stop
 
 #: states from worst to best; ``stopped`` is last so that a stopped network does not mask those running next to it
 _ORDER: tuple[State, ...] = ("failed", "unknown", "warning", "waiting", "absent", "ok", "stopped")
+#: nodes are not read at the same instant, so healthy ones can differ by this many blocks
+_BLOCKS_IN_FLIGHT = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +45,7 @@ class OrganizationRow:
     """An organization's row in the overview.
 
     `pods` and `releases` are (ready, total) pairs; `releases` is (0, 0) if the user cannot read them. `height` is the
-    highest block among the organization's nodes, and `peers` is their lowest peer count.
+    block of the organization's node that is furthest behind, and `peers` is their lowest peer count.
     """
 
     place: OverviewPlace
@@ -287,8 +289,16 @@ def list_node_metrics(snapshot: Snapshot, place: OverviewPlace) -> list[LedgerMe
 
 
 def summarize_metrics(figures: Sequence[LedgerMetrics]) -> tuple[int | None, int | None]:
-    """Return the highest block height and the lowest peer count."""
-    height = max((one.height for one in figures if one.height is not None), default=None)
+    """Return the block of the node that is furthest behind, and the lowest peer count.
+
+    Channels differ in length, so the block is that of the longest one, unless a node lags in another.
+    """
+    by_channel: dict[str, list[int]] = {}
+    for one in figures:
+        if one.height is not None:
+            by_channel.setdefault(one.channel, []).append(one.height)
+    lagging = [heights for heights in by_channel.values() if max(heights) - min(heights) > _BLOCKS_IN_FLIGHT]
+    height = min(max(lagging or by_channel.values(), key=max)) if by_channel else None
     return height, min((one.peers for one in figures if one.peers is not None), default=None)
 
 

@@ -87,6 +87,10 @@ def _describe_location(finding: Finding) -> str:
 
     if connection := name_connection(finding.name):
         return connection
+    if finding.kind == "Clock":
+        return "this machine"
+    if finding.kind == "Setting":
+        return "the ledger's configuration"
     if finding.kind == "Ledger" and finding.code in list_codes("network-wide"):
         return f"the ledger of {finding.name}"
     if finding.kind != "Ledger" and finding.name == finding.cluster:

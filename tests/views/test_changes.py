@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.recovery import Recovery
 from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Facts, Finding
@@ -18,8 +20,9 @@ from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.snapshot_file import load
 from bevel_tui.views.dashboard.changes import ChangeHistory
 from bevel_tui.views.dashboard.state_lines import draw_states
+from bevel_tui.views.network_state import NetworkState
 from bevel_tui.views.situation.evaluate import evaluate_situations
-from bevel_tui.views.situation.model import Outage
+from bevel_tui.views.situation.model import Outage, Situation
 from bevel_tui.views.text_width import Canvas
 from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, NOW, TWO, besu_pages, describe, each, take
 from tests.ui.dashboard.recorded import POD, healthy, image_gone, scaled_to_zero, stopped, unasked
@@ -85,7 +88,7 @@ def test_an_observed_outage_has_a_start_and_an_end():
         ("ok", "The incident is resolved: the network is healthy."),
     ]
     assert watch.situation.last_incident[:2] == ((START + 10, True), START + 30)
-    assert watch.situation.outages == (Outage(START + 10, START + 30, START + 30, height=2),)
+    assert watch.situation.outages == (Outage(START + 10, START + 30, START + 30),)
 
 
 def test_an_outage_that_began_unobserved_has_a_minimum_length():
@@ -126,7 +129,7 @@ def test_unknown_neither_opens_nor_resolves_an_outage():
     assert (watch.situation.state.name, watch.situation.onset, watch.situation.outages) == ("unknown", None, ())
     assert not watch.situation.has_incident
     watch = WatchedHistory(healthy(), lose_quorum(), unasked())
-    assert watch.situation.outages == (Outage(START + 10, START + 10, height=2),)
+    assert watch.situation.outages == (Outage(START + 10, START + 10),)
     assert [entry.state for entry in watch.history.entries if not entry.about.cluster] == ["failed", "unknown"]
 
 
@@ -224,7 +227,7 @@ def replace_orderers(*, is_ready, answering=()):
     for pod in objects["Pod"]:
         if pod["metadata"]["name"].endswith(("orderer2-0", "orderer3-0")):
             pod["metadata"]["creationTimestamp"] = format_time(NOW)
-            pod["status"]["conditions"][0]["status"] = str(is_ready)
+            pod["status"]["conditions"][0] |= {"status": str(is_ready), "lastTransitionTime": format_time(NOW)}
     return change_east(snapshot, objects=objects)
 
 
@@ -294,3 +297,25 @@ def test_an_unrecognized_log_line_is_a_cause_only_a_minute_after_an_outage():
     watch.now += 60
     watch.play(healthy(), diagnosis)
     assert (list_cause_codes(watch), watch.situation.is_recovering) == ({"POD-LOG"}, False)
+
+
+@pytest.mark.parametrize("name", ["fabric-wrong-tls-secret", "besu-blocked-port"])
+def test_an_open_dashboard_names_the_cause_of_a_fault_that_shows_at_a_restart(name):
+    faulty = load(Path(__file__).parents[1] / f"diagnosis/real/{name}.json.gz")
+    diagnosis = diagnose(faulty)
+    (fresh,) = evaluate_situations(faulty, diagnosis).values()
+    working = Recovery(Health("yes"), Diagnosis(findings=()))
+    before = Situation(fresh.network, NetworkState("running", ""), faulty.taken - 60, recovery=working)
+    (open_before,) = evaluate_situations(faulty, diagnosis, {fresh.network: before}).values()
+    assert fresh.causes[0].roots
+    assert [chain.roots for chain in open_before.causes] == [chain.roots for chain in fresh.causes]
+
+
+def test_a_symptom_is_a_cause_if_nothing_was_repaired():
+    watch = WatchedHistory()
+    watch.now = NOW - 20
+    watch.play(take(describe(*TWO), HEALTHY))
+    restarting = replace_orderers(is_ready=False)
+    watch.play(restarting)
+    watch.play(restarting, Diagnosis(findings=(report_log(claim="no-leader"),)))
+    assert list_cause_codes(watch) == {"POD-LOG"}

@@ -8,10 +8,10 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, Snapshot
 from bevel_tui.views.deployment import release_tree
 from bevel_tui.views.object_health import ObjectHealth
-from bevel_tui.views.overview import Overview, belongs, overview, places, worst
+from bevel_tui.views.overview import Overview, belongs, overview, places, summarize_metrics, worst
 from tests.ui.dashboard.recorded import checked, cluster_dead, healthy, image_gone
 
 
@@ -32,6 +32,25 @@ def test_a_network_that_is_well() -> None:
     assert (supplychain.height, supplychain.peers) == (120, 5)
     assert east.nodes[0] == east.nodes[1] and east.addresses
     assert east.note == "" and east.version.startswith("v1.")
+
+
+@pytest.mark.parametrize(
+    ("heights", "shown"),
+    [
+        ({"orders": (1007, 115)}, 115),
+        ({"orders": (1007, 1007), "audit": (3, 3)}, 1007),
+        ({"orders": (1007, 1006), "audit": (90, 3)}, 3),
+    ],
+)
+def test_an_organization_shows_the_block_of_its_node_that_is_furthest_behind(
+    heights: dict[str, tuple[int, int]], shown: int
+) -> None:
+    figures = [
+        LedgerMetrics("east", "maker", node, height, channel=channel)
+        for channel, pair in heights.items()
+        for node, height in zip(("orderer1", "peer0"), pair, strict=True)
+    ]
+    assert summarize_metrics(figures)[0] == shown
 
 
 def test_failing_pod_affects_only_its_organization_and_cluster() -> None:

@@ -116,7 +116,7 @@ def test_nodes_without_a_transaction_counter_show_only_blocks() -> None:
 def test_an_outage_of_one_channel_leaves_the_other_idle() -> None:
     health = evaluate_health(partitioned(), partitioned().networks[0])
     others = [replace(one, service=replace(one.service, channel="audit"), answer="yes") for one in health.quorums]
-    health = replace(health, quorums=(*health.quorums, *others))
+    health = replace(health, verdict=replace(health.verdict, quorums=(*health.quorums, *others)))
     outages = [Outage(20, 40, spared=list_spared_channels(health))]
     chains = []
     for channel in ("audit", "allchannel"):
@@ -134,7 +134,8 @@ def test_an_unreachable_peer_spares_the_channels_that_do_not_need_it() -> None:
     ordering = next(one for one in quorums if one.service.kind == "consensus")
     quorums.append(replace(ordering, service=replace(ordering.service, channel="audit")))
     peer = next(state for state in health.nodes if state.node.organization == "carrier")
-    health = replace(health, quorums=tuple(quorums), broken_links=(BrokenLink("service", peer, ""),))
+    verdict = replace(health.verdict, quorums=tuple(quorums))
+    health = replace(health, verdict=verdict, broken_links=(BrokenLink("service", peer, ""),))
     assert list_spared_channels(health) == {"audit"}
 
 

@@ -22,6 +22,7 @@ from bevel_tui.views.drawing import draw
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.overview import overview
+from bevel_tui.views.situation.causes import PLACELESS_KINDS
 from bevel_tui.views.situation.chains import list_cluster_chains
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.state_labels import CAUSE, strip_styles, style
@@ -69,10 +70,11 @@ def check_agreement(snapshot):
 
 
 def check_map(snapshot, situation, drawing):
-    has_cause = any(chain.links[0].state == CAUSE for chain in situation.chains)
+    kinds = {chain.roots[0].kind for chain in situation.chains if chain.links[0].state == CAUSE}
     for canvas in (Canvas(138, 12), Canvas(78, 4), Canvas(78, 3), Canvas(40, 2)) if situation.nodes else ():
         spans = [span for line in draw(drawing, canvas).lines for span in line]
-        assert any("✗" in text and kind == style(CAUSE) for text, kind in spans) == has_cause, canvas
+        is_marked = any("✗" in text and kind == style(CAUSE) for text, kind in spans)
+        assert bool(kinds - {"Ledger", *PLACELESS_KINDS}) <= is_marked <= bool(kinds), canvas
     passed = {(check.vantage, check.cluster) for check in snapshot.checks if check.status == "ok"}
     assert {link for link, mark in drawing.links.items() if mark == "ok"} <= passed
 
@@ -145,7 +147,8 @@ def test_the_side_of_a_partition_that_has_the_quorum_keeps_working():
 
 def test_an_endorser_that_no_request_reaches_does_not_count():
     situation = check_agreement(load(next(path for path in STORED if path.name == "fabric-blocked-port.json.gz")))
-    assert {dict(meter.members)["carrier"] for meter in situation.quorums if meter.role == "endorser"} == {"no"}
+    (meter,) = (meter for meter in situation.quorums if meter.role == "endorser")
+    assert dict(meter.members)["carrier"] == "no"
 
 
 @pytest.mark.parametrize(

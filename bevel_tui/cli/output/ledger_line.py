@@ -14,10 +14,13 @@ from bevel_tui.views.state_labels import clean
 
 
 def print_ledger_line(printer: TextStream, results: Sequence[CheckResult]) -> None:
-    """Print whether the ledger is working, unless no node was queried."""
+    """Print whether the ledger is working and what was not tested, unless no node was queried."""
     line = ledger(results)
-    if line is not None:
-        printer.line(("Ledger", "bold"), "  ", printer.sign(choose_ledger_state(line)), clean(line.summary), hang=10)
+    if line is None:
+        return
+    printer.line(("Ledger", "bold"), "  ", printer.sign(choose_ledger_state(line)), clean(line.summary), hang=10)
+    if "untested" in line.facts:
+        printer.line(" " * 10, (f"Not tested: {clean(line.facts['untested'])}", "dim"), hang=10)
 
 
 def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, object]]:
@@ -28,6 +31,7 @@ def describe_ledgers(lines: Iterable[CheckResult]) -> list[dict[str, object]]:
             "takes_transactions": line.facts.get("answer", "unknown"),
             "summary": line.summary,
             "not_from": line.facts.get("not-from", "").split(),
+            **({"not_tested": line.facts["untested"]} if "untested" in line.facts else {}),
         }
         for line in lines
     ]

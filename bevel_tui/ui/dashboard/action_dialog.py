@@ -79,12 +79,22 @@ def list_common_fixes(source: SnapshotSource, group: Sequence[Finding]) -> list[
     The list is empty unless every finding has a fix, all fixes are of the same kind, and none requires a deployment.
     """
     fixes = {}
-    for finding in group:
+    for finding in _split_by_object(group):
         action = next(iter(source.actions(finding)), None)
         if action is None or not is_fix(action, finding) or action.kind == "retry-release":
             return []
         fixes[action.command] = action
     return list(fixes.values()) if len({action.kind for action in fixes.values()}) == 1 else []
+
+
+def _split_by_object(group: Sequence[Finding]) -> list[Finding]:
+    """Return a finding for each object, because identical changes are reported as one."""
+    findings = list(group)
+    for finding in group:
+        for cluster, kind, namespace, name in finding.facts.also_changed:
+            place = {"cluster": cluster, "kind": kind, "namespace": namespace, "name": name}
+            findings.append(finding.model_copy(update=place))
+    return findings
 
 
 def confirm_fixes(

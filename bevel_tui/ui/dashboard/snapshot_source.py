@@ -19,6 +19,7 @@ from bevel_tui import api
 from bevel_tui.api.repairs import list_repairs
 from bevel_tui.clusters.local_networks import is_local
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.argocd_releases import advise_on_argocd
 from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.model import Network
@@ -172,6 +173,11 @@ class SnapshotSource:
             self._store_snapshot(self.link_tests.add_to(snapshot), self.diagnosis)
 
     def _diagnose(self, snapshot: Snapshot) -> tuple[Snapshot, Diagnosis]:
+        snapshot = replace(snapshot)  # without the results that the watch has cached in it
+        for network in snapshot.networks:
+            previous = self.situations.get(network.name)
+            if previous is not None and previous.recovery is not None:
+                evaluate_health(snapshot, network, previous.recovery.health)  # the diagnosis then uses this health
         diagnosis = api.diagnose(snapshot, kubeconfig=self.kubeconfig)
         snapshot, diagnosis = select_network(snapshot, diagnosis, self._network)
         return snapshot, adapt_findings(diagnosis, snapshot, preset_option=self._preset_option)
@@ -239,7 +245,8 @@ class SnapshotSource:
         """Return the network and last block of each chain that counts as stopped, although the pulse has a newer block."""
         resumed = set()
         for name, situation in self.situations.items():
-            height = situation.open_outage.height if situation.open_outage else None
+            consensus = situation.recovery.health.verdict.find_consensus() if situation.recovery else None
+            height = consensus.height if consensus and situation.open_outage else None
             reading = self.pulse.get_history(ChainKey(name, "")).latest
             is_stopped = any(meter.answer == "no" and not meter.is_short for meter in situation.quorums)
             if is_stopped and height and reading and reading.height > height:

@@ -10,6 +10,7 @@ from collections import deque
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.configuration.descriptions import list_configuration_rows
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import parse_time
@@ -23,7 +24,7 @@ from bevel_tui.views.time_formats import format_period
 #: The maximum number of changes to keep
 _KEPT = 500
 #: These findings repeat the entries for the state and for manual changes.
-_TOLD_OTHERWISE = (OUTAGE, "CHANGED")
+_TOLD_OTHERWISE = (OUTAGE, "CHANGED", "LEDGER-CHANGED")
 #: These findings already say what was changed.
 _TELLS_CHANGE = ("WL-ZERO", "HELM-GONE")
 
@@ -45,6 +46,7 @@ class ChangeHistory:
         self._situations: Mapping[str, Situation] = {}
         self._reported_roots: set[str] = set()
         self._reported_nodes: set[str] = set()
+        self._reported_settings: set[str] = set()
         self._manual_changes: dict[ScreenSubject, tuple[str, ...]] = {}
 
     def record(
@@ -54,7 +56,7 @@ class ChangeHistory:
 
         A problem that outlasts a run or a repair is reported afterwards.
         """
-        entries = list(self._list_manual_changes(snapshot, situations))
+        entries = [*self._list_manual_changes(snapshot, situations), *self._list_configuration_changes(snapshot)]
         for name, current in situations.items():
             previous = self._situations.get(name)
             if not current.is_changing:
@@ -89,6 +91,13 @@ class ChangeHistory:
                         yield ChangeEntry(subject, "info", text, time or 0.0)
         if all(situation.state.name == "running" for situation in situations.values()):
             self._manual_changes = {subject: self._manual_changes[subject] for subject in present}
+
+    def _list_configuration_changes(self, snapshot: Snapshot) -> Iterator[ChangeEntry]:
+        """Yield each change of a ledger's own configuration once, at its own time."""
+        for row in list_configuration_rows(snapshot):
+            if row.key not in self._reported_settings:
+                self._reported_settings.add(row.key)
+                yield ChangeEntry(ScreenSubject("", "Ledger", None, row.network), "info", row.text, row.time or 0.0)
 
     def _list_new_causes(self, current: Situation, repairing: tuple[str, str | None] | None) -> Iterator[ChangeEntry]:
         for chain in current.chains:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.checks import list_exposures
@@ -23,16 +24,19 @@ def draw_states(
 ) -> list[Line]:
     """Draw the headline of each network, in at most `canvas.height` lines each.
 
-    `menu_key` is the key that opens the network's actions, or empty if there are none. `is_brief` leaves out the
-    reasons, for when the incident page gives them.
+    `menu_key` is the key that opens the network's actions, or empty if there are none. With `is_brief`, the reason
+    for an outage replaces the sentence, which only repeats the badge.
     """
     lines: list[Line] = []
     for name, situation in situations.items():
         state = situation.state
         badge = state.draw_badge(_describe_duration(situation, now))
         label = f"{name}: " if len(situations) > 1 else ""
-        reason = f": {state.reason}" if state.reason and not is_brief else ""
-        sentence = f"{state.verdict}, but has a problem" if state.verdict and is_brief else state.sentence
+        sentence = state.sentence
+        reason = f": {state.reason}" if state.reason else ""
+        if is_brief and state.name == "down" and state.reason:
+            sentence = state.reason
+            reason = ""
         line = (badge, (f"  {label}{sentence}", "bold"), (reason, ""))
         note = f"{menu_key} {RESUME.label}" if menu_key and state.action == RESUME else _count_nodes(situation)
         room = canvas.width - measure(line)
@@ -61,11 +65,14 @@ def _count_nodes(situation: Situation) -> str:
 
 
 def draw_notes(snapshot: Snapshot, diagnosis: Diagnosis, canvas: Canvas) -> list[Line]:
-    """Draw one line for manual changes and one for insecure settings. Neither affects the network's state."""
+    """Draw a line each for manual changes, what was not tested, and insecure settings. None affects the state."""
     lines: list[Line] = []
     changes = describe_harmless_changes(snapshot, diagnosis)
     if changes:
         lines.append(canvas.fit(("Manual changes: ", "dim"), changes))
+    untested = [phrase for network in snapshot.networks for phrase in evaluate_health(snapshot, network).untested]
+    if untested and snapshot.answers:  # until the nodes have been queried, nothing is tested
+        lines.append(canvas.fit((f"Not tested: {'; '.join(dict.fromkeys(untested))}", "dim")))
     exposures = list_exposures(snapshot.checks)
     if exposures:
         warning = f"! {plural(len(exposures), 'insecure setting')}"

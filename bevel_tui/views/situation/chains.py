@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.recovery import find_change
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -26,7 +26,7 @@ from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, 
 from bevel_tui.views.situation.node_marks import is_about_node
 from bevel_tui.views.situation.periods import convert_time, find_failure_time
 from bevel_tui.views.situation.place_marks import list_closed_clusters
-from bevel_tui.views.state_labels import CAUSE, SUSPECT
+from bevel_tui.views.state_labels import CAUSE, SUSPECT, plural
 
 #: findings about these kinds only repeat that a node does not respond
 _SYMPTOM_KINDS = frozenset({"Ledger", "Host", "Service"})
@@ -83,6 +83,8 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
     time = convert_time(snapshot, root.cluster, parse_time(change.when)) if change else None
     if change and root.code == "CHANGED":
         sentence = describe_manual_change(change)
+        if root.facts.also_changed:
+            sentence += f" The same was done to {plural(len(root.facts.also_changed), 'more object')}."
     elif root.code == OUTAGE and root.blames:  # the next links name the failed nodes
         sentence = _NO_CAUSE
     elif fix.change:
@@ -91,7 +93,7 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
         sentence += f" This affects {describe_locations(roots)}."
     consequences = dict.fromkeys(finding.cause for one in roots for finding in list_consequences(diagnosis, one))
     subject = _get_subject(root)
-    places = [f"Location: {place}" for place in fix.places if root.kind not in ("Cluster", "Ledger")]
+    places = [f"Location: {place}" for place in fix.places if root.kind not in ("Cluster", "Ledger", "Setting")]
     evidence = (*fix.evidence, *_list_events(snapshot, subject), *fix.details, *consequences, *places)
     link = ChainLink(root.id, "cause", mark, sentence, subject, evidence, root, root.trace, time)
     return CausalChain(tuple(roots), (link,), fix, is_warning=mark not in (CAUSE, SUSPECT))
@@ -255,15 +257,6 @@ def _list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[str]:
     events.sort(key=lambda event: event.last_seen_at or 0.0)
     messages = {event.reason: event.message for event in events[-_MAX_EVENTS:]}
     return [f"Event {reason}: {message}" for reason, message in messages.items()]
-
-
-def find_change(snapshot: Snapshot, root: Finding) -> ChangedObject | None:
-    """Return the manual change that a finding reports, if it reports one."""
-    cluster = snapshot.cluster(root.cluster)
-    for change in cluster.changed if cluster and root.code in list_codes("manual-change") else ():
-        if (change.kind, change.namespace or None, change.name) == (root.kind, root.namespace, root.name):
-            return change
-    return None
 
 
 def describe_manual_change(change: ChangedObject) -> str:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.recovery import follow_recovery
 from bevel_tui.diagnosis.relations.network_presence import is_run_active
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.views.network_state import NetworkState, evaluate_networks
+from bevel_tui.views.network_state import evaluate_networks
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.situation.causes import mark_causes
 from bevel_tui.views.situation.chains import list_chains
@@ -18,14 +18,7 @@ from bevel_tui.views.situation.meters import list_meters
 from bevel_tui.views.situation.model import CausalChain, ChainLink, PastIncident, Situation
 from bevel_tui.views.situation.node_marks import mark_nodes
 from bevel_tui.views.situation.periods import add_periods
-from bevel_tui.views.situation.place_marks import mark_clients, mark_links, mark_places
-from bevel_tui.views.situation.recovery import (
-    demote_symptoms,
-    is_outage_ending,
-    list_starting_nodes,
-    remove_leases,
-    verify_recovery,
-)
+from bevel_tui.views.situation.place_marks import mark_links, mark_places
 
 
 def evaluate_situations(
@@ -46,13 +39,13 @@ def evaluate_situations(
 def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | None, *, is_asking: bool) -> Situation:
     network = snapshot.networks[0]
     is_changing = is_run_active(snapshot, network.name)
-    snapshot, state = _evaluate_state(snapshot, diagnosis, previous, is_asking=is_asking)
-    health = evaluate_health(snapshot, network)
-    starting = list_starting_nodes(snapshot, previous) if previous else []
-    if previous:
-        state = verify_recovery(state, snapshot, previous, starting)
-        if starting or is_outage_ending(health, snapshot.taken, previous, is_changing=is_changing):
-            diagnosis = demote_symptoms(snapshot, diagnosis, previous)
+    recovery = follow_recovery(snapshot, diagnosis, previous.recovery if previous else None)
+    health = recovery.health
+    seen = [network.name] if previous and previous.state.name != "absent" else []
+    state = evaluate_networks(snapshot, diagnosis, is_asking=is_asking, seen=seen)[network.name]
+    if state.name == "running" and recovery.unconfirmed:
+        state = replace(state, name="degraded", sentence=f"{state.sentence}, but {recovery.unconfirmed}")
+    diagnosis = recovery.diagnosis
     causes = list(mark_causes(snapshot, diagnosis, network, state))
     nodes = tuple(mark_nodes(snapshot, diagnosis, network, causes))
     places = mark_places(snapshot, causes, nodes)
@@ -62,8 +55,8 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
         snapshot.taken,
         last_incident=previous.last_incident if previous else None,
         is_changing=is_changing,
-        starting=tuple(str(one.node) for one in starting),
-        clients=mark_clients(health, places),
+        recovery=recovery,
+        clients={name: one.answer for name, one in health.organizations.items()},
         quorums=list_meters(health, nodes, places),
         nodes=nodes,
         places=places,
@@ -73,20 +66,6 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
     chains = list_chains(snapshot, diagnosis, health, situation, causes)
     situation = replace(situation, chains=tuple(_date_links(chain, situation, previous) for chain in chains))
     return replace(situation, last_incident=_summarize_incident(situation, previous))
-
-
-def _evaluate_state(
-    snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | None, *, is_asking: bool
-) -> tuple[Snapshot, NetworkState]:
-    """Return the snapshot to describe and its state. A run that starts during an outage does not hide that outage."""
-    name = snapshot.networks[0].name
-    if previous and previous.open_outage and is_run_active(snapshot, name):
-        without_run = remove_leases(snapshot)
-        state = evaluate_networks(without_run, diagnosis, is_asking=is_asking)[name]
-        if state.name == "down":
-            return without_run, state
-    seen = [name] if previous and previous.state.name != "absent" else []
-    return snapshot, evaluate_networks(snapshot, diagnosis, is_asking=is_asking, seen=seen)[name]
 
 
 def _summarize_incident(current: Situation, previous: Situation | None) -> PastIncident | None:

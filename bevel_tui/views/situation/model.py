@@ -11,6 +11,7 @@ from typing import Literal, NamedTuple
 
 from bevel_tui.diagnosis.first_cause import Part
 from bevel_tui.diagnosis.health.model import Answer, Direction
+from bevel_tui.diagnosis.recovery import Recovery
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.problem import Problem
@@ -35,8 +36,6 @@ class Outage(NamedTuple):
     is_start_known: bool = True
     #: the channels that worked throughout
     spared: frozenset[str] = frozenset()
-    #: the block at which a chain with a steady block period stopped
-    height: int | None = None
 
     @property
     def is_exact(self) -> bool:
@@ -190,8 +189,8 @@ class Situation:
     last_incident: PastIncident | None = None
     #: whether a bevel-tui run holds the Lease
     is_changing: bool = False
-    #: the names of the nodes that got a new pod, and are not yet known to take part
-    starting: tuple[str, ...] = ()
+    #: the diagnosis's own state, which it needs for the next snapshot
+    recovery: Recovery | None = field(default=None, repr=False, compare=False)
     #: the outages since the dashboard was opened, oldest first
     outages: tuple[Outage, ...] = ()
     #: whether each organization's clients can send transactions
@@ -207,6 +206,11 @@ class Situation:
     healthy_at: float = 0.0
 
     @property
+    def starting(self) -> tuple[str, ...]:
+        """The names of the nodes that got a new pod, and are not yet known to take part."""
+        return tuple(str(state.node) for state in self.recovery.starting) if self.recovery else ()
+
+    @property
     def causes(self) -> list[CausalChain]:
         """The chains that explain the state, with the one that harms the ledger most first."""
         return [chain for chain in self.chains if not chain.is_warning]
@@ -218,8 +222,9 @@ class Situation:
 
     @property
     def is_recovering(self) -> bool:
-        """Whether the open incident has nodes that are starting, or no cause left."""
-        return self.onset is not None and (bool(self.starting) or not any(chain.roots for chain in self.causes))
+        """Whether the open incident has had a repair whose symptoms may not have passed yet, or has no cause left."""
+        is_repaired = self.recovery is not None and self.recovery.repaired_at is not None and bool(self.starting)
+        return self.onset is not None and (is_repaired or not any(chain.roots for chain in self.causes))
 
     @property
     def open_outage(self) -> Outage | None:

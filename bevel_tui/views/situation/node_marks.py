@@ -12,31 +12,35 @@ from dataclasses import replace
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.first_cause import CauseLocation
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.model import Health, NodeCode, Participation
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.diagnosis.relations.network_presence import is_installed, is_stopped
-from bevel_tui.diagnosis.rules.helm import has_claims
+from bevel_tui.diagnosis.relations.network_presence import has_claims, is_installed, is_stopped
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.drawing import AFFECTED, name_role
 from bevel_tui.views.objects import ScreenSubject, find_pods
-from bevel_tui.views.situation.causes import MarkedCause
+from bevel_tui.views.situation.causes import PLACELESS_KINDS, MarkedCause
 from bevel_tui.views.situation.model import MarkedNode, NodeCondition
 from bevel_tui.views.state_labels import CAUSE, SUSPECT
 
-#: the label for each kind of broken link; all other links are on the network path to the node
-_LINK_LABELS = {
-    "peers": "isolated",
-    "blocks": "behind",
-    "download": "behind",
-    "vote": "no vote",
+#: the table's words for the judge's reasons why a running node has a problem
+_LABELS: dict[NodeCode, str] = {
+    "unreachable": "unreachable",
+    "requests-fail": "requests fail",
+    "behind": "behind",
+    "syncing": "behind",
+    "cut-off": "isolated",
+    "missed-turns": "misses turns",
+    "no-vote": "no vote",
+    "no-channel": "no channel",
+    "no-chaincode": "no chaincode",
+    "certificate": "bad certificate",
     "ahead": "ahead",
     "fork": "forked",
-    "channel": "no channel",
-    "chaincode": "no chaincode",
-    "requests": "requests fail",
+    "never-joined": "not joined",
+    "starting": "starting",
+    "no-leader": "no leader",
 }
 _UNKNOWN = NodeCondition("unknown", "unknown")
 
@@ -94,49 +98,36 @@ def _evaluate_workloads(cluster: ClusterSnapshot, step: SnapshotStep, pods: Sequ
 def _refine_condition(
     from_objects: NodeCondition, state: NodeState | None, health: Health, pods: Sequence[Pod]
 ) -> NodeCondition:
-    """Return a node's condition according to `Health`, which outweighs what its Kubernetes objects say."""
+    """Put the judge's answer for a node into words. The Kubernetes objects only supply the details of its pod."""
     if state is None or state.state == "absent":
         return from_objects
+    participation = health.verdict.find(state.node)
     if state.unresponsive_processes:
         reason = f"its pod is running, but {state.unresponsive_processes[0]} is not responding"
         return NodeCondition("failed", "no reply", reason)
-    if state.state == "unseen":
+    if state.state == "unseen" and (from_objects.state == "absent" or participation.answer != "no"):
         return from_objects if from_objects.state == "absent" else _UNKNOWN
-    if state.state == "ready":
-        return _evaluate_ready_node(state, health)
+    if state.state != "down":
+        return _describe_running_node(state, participation, health)
     if from_objects == _UNKNOWN:
         return NodeCondition("failed", "lost", "its cluster is not responding")
     is_missed = state in health.failed_nodes or state.node.organization in health.blocked
     return NodeCondition("failed" if is_missed else "waiting", _describe_pods(pods))
 
 
-def _evaluate_ready_node(state: NodeState, health: Health) -> NodeCondition:
-    for broken in health.broken_links:
-        if broken.state.node == state.node:
-            still_responds = broken.is_unconfirmed or broken.link in ("blocks", "download", "vote")
-            words = _LINK_LABELS.get(broken.link, "unreachable")
-            if broken.link == "requests" and health.stopped:
-                return NodeCondition(AFFECTED, words, broken.reason)
-            return NodeCondition("warning" if still_responds else "failed", words, broken.reason)
-    others = sorted({end for cut in health.cuts if state.cluster in cut for end in cut} - {state.cluster})
-    if others and not _is_with_quorum(state, health):
-        return NodeCondition("warning", "isolated", f"its cluster has no connection to {join_names(others)}")
+def _describe_running_node(state: NodeState, participation: Participation, health: Health) -> NodeCondition:
+    code = participation.code
+    if code in _LABELS:
+        is_ledger_wide = code == "requests-fail" and health.is_down
+        mark = "failed" if participation.answer == "no" else AFFECTED if is_ledger_wide else "warning"
+        return NodeCondition(mark, _LABELS[code], participation.reason)
+    if participation.answer == "no":
+        return NodeCondition("failed", "faulty", participation.reason)
     if any(figures.has_leader is False for figures in state.figures):
         return NodeCondition(AFFECTED if health.failed_nodes else "warning", "no leader")
-    if any(figures.is_leader for figures in state.figures):
-        return NodeCondition("ok", "leader")
-    if state.is_working:
-        return NodeCondition("ok", "healthy")
-    return NodeCondition("ok", "running", "not checked yet")
-
-
-def _is_with_quorum(state: NodeState, health: Health) -> bool:
-    """Return whether a node is on the side of a partition where it can still vote, or serve its clients."""
-    counts = [count for count in health.quorums if count.service.kind == "consensus"]
-    if any(count.answer == "yes" and state.node in count.working for count in counts):
-        return True
-    is_reached = all(state.node in count.possible for count in counts)
-    return health.answer == "yes" and is_reached and state.node.organization not in health.blocked
+    if participation.answer == "unknown":
+        return NodeCondition("ok", "running", "not checked yet")
+    return NodeCondition("ok", "leader" if any(figures.is_leader for figures in state.figures) else "healthy")
 
 
 def _describe_pods(pods: Sequence[Pod]) -> str:
@@ -176,6 +167,8 @@ def _add_cause(
 
 
 def _lies_in(location: CauseLocation, node: MarkedNode, state: NodeState | None) -> bool:
+    if location.finding.kind in PLACELESS_KINDS:
+        return False
     if state is not None:
         return state.node in location.nodes
     return location.part == "organization" and is_about_node(location.finding, node)
@@ -197,7 +190,12 @@ def _blame_node(node: MarkedNode, cause: MarkedCause) -> MarkedNode:
     if condition.is_working:
         words = "faulty" if cause.mark == CAUSE else "suspected"
         condition = NodeCondition("", "stalled" if root.code in list_codes("network-wide") else words)
-    has_failed = cause.mark == CAUSE or condition.state == "failed"
+    # If every node's requests fail, the node at which that was reported is no more than a suspect.
+    is_ledger_wide = root.kind == "Ledger" and (condition.state, condition.words) == (
+        AFFECTED,
+        _LABELS["requests-fail"],
+    )
+    has_failed = (cause.mark == CAUSE and not is_ledger_wide) or condition.state == "failed"
     condition = condition._replace(state="failed" if has_failed else "warning")
     is_latent = node.condition.is_working and root.code not in list_codes("network-wide")
     return replace(node, condition=condition, cause=root, is_cause=True, is_latent=is_latent)

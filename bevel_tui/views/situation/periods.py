@@ -11,7 +11,6 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.health.channel_answers import list_spared_channels
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.views.situation.model import MarkedNode, Onset, Outage, Situation
@@ -46,11 +45,6 @@ def find_failure_time(snapshot: Snapshot, nodes: Sequence[MarkedNode]) -> float 
     return max(times, default=None)
 
 
-def find_height(health: Health) -> int | None:
-    """Return the highest block that any node reports."""
-    return max((one.height for state in health.nodes for one in state.figures if one.height), default=None)
-
-
 def add_periods(current: Situation, previous: Situation | None, snapshot: Snapshot, network: NetworkFacts) -> Situation:
     """Return `current` with the incident and the outages that continue from `previous`, or begin now."""
     previous = previous or current
@@ -71,9 +65,6 @@ def add_periods(current: Situation, previous: Situation | None, snapshot: Snapsh
         if outage:  # the ledger may have worked in between
             outages[-1] = outage._replace(end=outage.last_seen)
         outages.append(_open_outage(current, previous, snapshot, network))
-    shape = read_shape(network.document)
-    if state.name == "down" and health.is_consensus_down and shape and shape.metrics and shape.metrics.block_period:
-        outages[-1] = outages[-1]._replace(height=find_height(health) or outages[-1].height)
     onset = previous.onset if state.has_nodes and state.name != "running" else None
     if onset is None and state.name in ("down", "degraded"):
         failed_at = find_failure_time(snapshot, [node for node in current.nodes if node.condition.state == "failed"])
@@ -102,7 +93,9 @@ def _open_outage(current: Situation, previous: Situation, snapshot: Snapshot, ne
     shape = read_shape(network.document)
     # A reading from an old snapshot has no time, which makes its block time negative.
     block_times = [count.block_time for count in health.quorums if count.block_time and count.block_time > 0]
-    has_blocks = bool(block_times and find_height(health))  # the genesis block's timestamp is arbitrary
+    has_blocks = bool(block_times) and any(
+        count.height for count in health.quorums
+    )  # the genesis block's timestamp is arbitrary
     if health.is_consensus_down and has_blocks and shape and shape.metrics and shape.metrics.block_period:
         starts.append(max(block_times) + shape.metrics.longest_pause)
     start = max([min(starts), *(outage.end or outage.last_seen for outage in previous.outages[-1:])])

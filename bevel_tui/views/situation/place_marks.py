@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links
-from bevel_tui.diagnosis.health.model import Answer, Direction, Health
+from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.checks import find_links
 from bevel_tui.views.drawing import AFFECTED, CONNECTED, find_common_end, find_worst
-from bevel_tui.views.situation.causes import MarkedCause
+from bevel_tui.views.situation.causes import PLACELESS_KINDS, MarkedCause
 from bevel_tui.views.situation.model import MapPlace, MarkedNode
 from bevel_tui.views.state_labels import CAUSE
 
@@ -24,6 +24,8 @@ def mark_places(snapshot: Snapshot, causes: Sequence[MarkedCause], nodes: Sequen
             marks.append((MapPlace("gateway", check.cluster), "ok" if check.status == "ok" else AFFECTED))
     carried = [node.cause for node in nodes if node.is_cause or node.condition.is_working]
     for location, mark in causes:
+        if location.finding.kind in PLACELESS_KINDS:
+            continue
         if location.part not in ("nodes", "link") and location.finding not in carried:
             marks.append((MapPlace(location.part, location.cluster, location.organization), mark))
         if cluster := find_common_end(location.links):
@@ -61,16 +63,3 @@ def mark_links(
     for location, mark in reversed(causes):
         links |= dict.fromkeys(sorted(location.links), mark)
     return links
-
-
-def mark_clients(health: Health, places: Mapping[MapPlace, str]) -> dict[str, Answer]:
-    """Return whether each organization's clients can send transactions.
-
-    Nodes are queried directly, so their response proves nothing for clients behind a faulty gateway or DNS name.
-    """
-    closed = list_closed_clusters(places)
-    clients = {name: verdict.answer for name, verdict in health.organizations.items()}
-    for state in health.nodes:
-        if state.cluster in closed and clients.get(state.node.organization) == "yes":
-            clients[state.node.organization] = "unknown"
-    return clients

@@ -123,7 +123,9 @@ async def test_a_new_block_during_an_outage_withdraws_the_fix_and_queries_the_no
         (situation,) = source.situations.values()
         for more in (1, 2):
             source.pulse.add_reading(
-                ChainReading(ChainKey(situation.network, ""), T0, "pod", situation.open_outage.height + more)
+                ChainReading(
+                    ChainKey(situation.network, ""), T0, "pod", situation.recovery.health.quorums[0].height + more
+                )
             )
             await drawn(pilot, source, 1)
         assert played.probed == [situation.network]
