@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bevel_tui.diagnosis.health.client_trials import WALLET_STEP
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.records.ledger_configuration import AffectedStage
 
@@ -21,6 +22,7 @@ _BY_STEP: dict[str, Stages] = {
     "chaincode": frozenset({"endorse"}),
     "relay": frozenset({"connect"}),
     "ordering": frozenset({"submit", "order"}),
+    WALLET_STEP: frozenset({"submit"}),
     "pool": frozenset({"submit", "order"}),
     "block": frozenset({"order", "validate"}),
     "commit": frozenset({"order", "deliver", "validate"}),
