@@ -51,6 +51,7 @@ def describe_metrics(network: Network) -> NodeMetrics | None:
         longest_wait=2.0 * network.platform.with_genesis_settings().block_period + 0.5,
         tolerated_lag=IN_SYNC_TOLERANCE,
         other_programs=tuple(proxies) if network.exposure.rpc == "token" else (),
+        questions=QUESTIONS,
     )
 
 

@@ -19,7 +19,6 @@ NO_CODE_RUNS = (
 #: Fixed results for a chain where gas is free, filters never match and nodes hold no accounts.
 _FIXED_RESULTS: Mapping[str, object] = {
     "eth_accounts": [],
-    "eth_gasPrice": "0x0",
     "eth_maxPriorityFeePerGas": "0x0",
     "eth_newFilter": "0x1",
     "eth_getFilterChanges": [],

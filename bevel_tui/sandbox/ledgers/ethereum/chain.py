@@ -27,11 +27,12 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, for
 from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes, SimulatedDatabase
 from bevel_tui.sandbox.ledgers.common.download_speed import DownloadSpeed
-from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, transactions
+from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, pool, transactions
 from bevel_tui.sandbox.ledgers.ethereum.database_log import encode_besu_log, encode_geth_log
 from bevel_tui.sandbox.ledgers.ethereum.partner_chain import INITIAL_HEIGHT, VOLUME, PartnerChain, parse_joined
 from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, extra_data, key_of, parse_integer, validators_of
 from bevel_tui.sandbox.ledgers.ethereum.rule_changes import RuleClock
+from bevel_tui.sandbox.ledgers.ethereum.turns import Turns
 from bevel_tui.sandbox.ledgers.ethereum.votes import Tally
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, InClusterFaults
 from bevel_tui.sandbox.workloads.jobs import is_ready
@@ -133,6 +134,8 @@ class SentTransaction:
 
     content: dict[str, object]
     volume: str
+    #: The simulated time at which the node received it.
+    arrival: float = 0.0
     #: The branch and number of the block that includes the transaction, or None while it is pending.
     place: tuple[Branch, int] | None = None
 
@@ -181,6 +184,9 @@ class Ledger:
         self._mined: dict[tuple[str, int], list[str]] = {}
         #: The number and Unix time of each block with transactions, by chain.
         self._mined_times: dict[str, list[tuple[int, int]]] = {}
+        self._hogs: dict[str, pool.GasHog] = {}
+        #: The key of every node that has run, by address.
+        self._keys: dict[str, NodeKey] = {}
         self._connections = _Connections()
         self._ready_pods: set[str] = set()
         #: The genesis of each ready node, by pod UID. A pod's mounts are already gone when its deletion is reported.
@@ -269,12 +275,14 @@ class Ledger:
             len(tally.validators), "clique" if "clique" in JsonView(document).part("config") else "qbft"
         )
         volumes = []
+        proposers = None
         for group in groups:
             voting = [volume for address, volume in group.voters.items() if address in tally.validators]
             if len(voting) < quorum_size:
                 volumes.append((group.volumes, False))
                 continue
             ahead = _list_volumes_ahead(blocks, group.volumes, voting, quorum_size)
+            proposers = frozenset(group.voters)
             volumes.append((group.volumes - ahead, True))
             if ahead:
                 volumes.append((ahead, False))
@@ -283,6 +291,8 @@ class Ledger:
                 blocks.update((), now)  # Blocks up to now use the previous period.
                 blocks.period = period
         blocks.update(volumes, now)
+        if proposers and blocks.front:
+            tally.turns.begin_era(blocks.copy(next(iter(blocks.front)))[1] + 1, tally.validators, proposers)
         return blocks
 
     def read_chains(self) -> Mapping[str, Blocks]:
@@ -310,6 +320,7 @@ class Ledger:
         return self._volumes.identify(self._blocks[chain], node.site, node.pod, node.key.public, database)
 
     def _describe_group(self, chain: str, nodes: list[SimulatedNode]) -> _NodeGroup:
+        self._keys.update((node.key.address, node.key) for node in nodes)
         voting = [node for node in nodes if not self.world.active_faults.is_stuck("vote", node.site.name, node.pod)]
         return _NodeGroup(
             volumes=frozenset(self._identify_volume(chain, node) for node in nodes),
@@ -403,7 +414,7 @@ class Ledger:
         if not pending:
             return
         blocks = self.update(node.genesis)
-        included = [sent for sent in pending if sent.volume in blocks.front]
+        included = [sent for sent in pending if sent.volume in blocks.front and self._is_selected(node, sent)]
         if not included:
             return
         branch, newest = blocks.copy(included[0].volume)
@@ -414,6 +425,47 @@ class Ledger:
             sent.place = (branch, newest + 1)
             self._mined.setdefault((node.chain, newest + 1), []).append(str(sent.content["hash"]))
         self._pending[node.chain] = [sent for sent in pending if sent.place is None]
+
+    def _is_selected(self, node: SimulatedNode, sent: SentTransaction) -> bool:
+        """Return whether any validator would put a transaction into its next block."""
+        addresses = self._find_tally(node.genesis).validators
+        pods = [one.pod for one in self._find_connections().nodes if one.key.address in addresses]
+        sender = str(sent.content["from"])
+        if not pods or any(sender in pool.read_option(pod, "tx-pool-priority-senders").lower() for pod in pods):
+            return True
+        hog = self._hogs.get(node.chain)
+        is_paid = int(str(sent.content["gasPrice"]), 16) >= min(map(pool.read_min_gas_price, pods))
+        return is_paid and (hog is None or hog.last is not None)
+
+    def list_pool(self, node: SimulatedNode) -> list[pool.PooledTransaction]:
+        """Return a node's pending transactions. Like the ages of blocks, their ages are derived from simulated time."""
+        self._mine_pending_transactions(node)
+        front = self.update(node.genesis).front
+        volume = self._identify_volume(node.chain, node)
+        start = time.time() - self.world.clock.now()
+        pending = self._pending.get(node.chain, ())
+        known = [sent for sent in pending if sent.volume == volume or {volume, sent.volume} <= front]
+        return [pool.PooledTransaction(sent.content, start + sent.arrival, sent.volume == volume) for sent in known]
+
+    def start_hog(self, node: SimulatedNode) -> None:
+        """Let one sender fill the blocks of a node's chain, starting with the next one."""
+        self._hogs[node.chain] = pool.GasHog(self.block_number(node) + 1)
+
+    def stop_hog(self, node: SimulatedNode) -> None:
+        """Leave the blocks of a node's chain to the other senders again."""
+        self._hogs[node.chain].last = max(number for _, number in self.update(node.genesis).copies.values())
+
+    def find_hog_transaction(self, node: SimulatedNode, number: int) -> dict[str, object] | None:
+        """Return the transaction that burns all the gas of a block, if there is one."""
+        hog = self._hogs.get(node.chain)
+        if hog is None or not hog.fills(number) or (node.chain, number) in self._mined:
+            return None
+        place = {"blockNumber": hex(number), "blockHash": self.block_hash(node, number), "transactionIndex": "0x0"}
+        return {**hog.build_transaction(number, self.read_gas_limit(node)), **place}
+
+    def find_turns(self, node: SimulatedNode) -> Turns:
+        """Return the history of the validators of a node's chain."""
+        return self._find_tally(node.genesis).turns
 
     def block_number(self, node: SimulatedNode) -> int:
         """Return the number of a node's latest block.
@@ -436,7 +488,7 @@ class Ledger:
             if _has_balance_check(node) and not known_accounts.compute_balance(str(content["from"])):
                 return str(content["hash"])  # The transaction stays in the pool forever.
         if is_new:
-            sent = SentTransaction(content, self._identify_volume(node.chain, node))
+            sent = SentTransaction(content, self._identify_volume(node.chain, node), self.world.clock.now())
             self._sent.setdefault(node.chain, {})[content["hash"]] = sent
             self._pending.setdefault(node.chain, []).append(sent)
         return str(content["hash"])
@@ -461,6 +513,8 @@ class Ledger:
         """Return the transaction with the hash `name`, including its block details, or None until the node has that
         block.
         """
+        if (filled := pool.find_hog_block(name)) is not None:
+            return self.find_hog_transaction(node, filled)
         sent = self._sent.get(node.chain, {}).get(name)
         branch, newest = self._find_newest_block(node)
         if sent is None or sent.place is None or newest < sent.place[1]:
@@ -474,12 +528,16 @@ class Ledger:
 
     def transactions_in(self, node: SimulatedNode, number: int) -> list[dict[str, object]]:
         """Return the transactions in a node's block `number`."""
+        if burning := self.find_hog_transaction(node, number):
+            return [burning]
         names = self._mined.get((node.chain, number), ())
         contents = (self.transaction(node, name) for name in names)
         return [content for content in contents if content is not None]
 
     def proposer(self, node: SimulatedNode, number: int) -> NodeKey | None:
         """Return the key of the validator that proposed a block, or None for block 0 or if no validator is running."""
+        if address := self.find_turns(node).find_proposer(number):
+            return self._keys.get(address)
         validators = self._find_tally(node.genesis).validators
         running = self._find_connections().nodes
         keys = {other.key.address: other.key for other in running if other.key.address in validators}
@@ -719,6 +777,7 @@ _PARAMETERLESS_METHODS: Mapping[str, Callable[[Ledger, SimulatedNode], object]] 
     "eth_blockNumber": lambda ledger, node: hex(ledger.block_number(node)),
     "eth_chainId": lambda ledger, node: hex(ledger.chain_id(node)),
     "eth_coinbase": lambda _, node: f"0x{node.key.address}",
+    "eth_gasPrice": lambda _, node: hex(pool.read_min_gas_price(node.pod)),
     "eth_getLogs": lambda *_: [],  # Simulated contracts emit no events.
     "eth_syncing": _describe_sync,
     "net_listening": lambda *_: True,
@@ -731,6 +790,10 @@ _PARAMETERLESS_METHODS: Mapping[str, Callable[[Ledger, SimulatedNode], object]] 
 def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[Any]) -> object:
     if method in _PARAMETERLESS_METHODS:
         return _PARAMETERLESS_METHODS[method](ledger, node)
+    if method == "web3_sha3" and params and re.fullmatch(r"0x([0-9a-fA-F]{2})*", str(params[0])):
+        return transactions.hash_bytes(bytes.fromhex(params[0][2:]))
+    if method in pool.METHODS and node.config:
+        return pool.answer_pool(ledger.list_pool(node), method, params)
     if method in accounts.METHODS:
         return ledger.read_accounts(node, is_pending="pending" in params).answer(method, params)
     if method == "eth_feeHistory":
@@ -756,7 +819,8 @@ def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[
             raise managers.Refused("authentication needed: password or unlock")
         return ledger.send(node, f"0x{secrets.token_hex(64)}")
     if method == "eth_getTransactionByHash" and params:
-        return ledger.transaction(node, str(params[0]))
+        pending = (one.content for one in ledger.list_pool(node) if one.content["hash"] == params[0])
+        return ledger.transaction(node, str(params[0])) or next(map(pool.describe_pending, pending), None)
     if method == "eth_getTransactionReceipt" and params:
         content = ledger.transaction(node, str(params[0]))
         return None if content is None else transactions.describe_receipt(content)
@@ -788,15 +852,18 @@ def _find_block(ledger: Ledger, node: SimulatedNode, tag: str, *, full: bool) ->
     return _describe_block(ledger, node, number, full=full) if 0 <= number <= newest else None
 
 
-def _build_extra_data(genesis: JsonView, validators: list[str]) -> str:
+def _build_extra_data(ledger: Ledger, node: SimulatedNode, genesis: JsonView, number: int) -> str:
     """Return the `extraData` of a block after the genesis block.
 
-    The simulation keeps no vote history, so every block lists the current validators.
+    Unlike a real one, a block whose vote decides a change already lists the new validators.
     """
     consensus = next((name for name in ("clique", "ibft2", "ibft", "qbft") if name in genesis.part("config")), "")
     if not consensus:
         return str(genesis.get("extraData", "0x"))
-    return extra_data(consensus, [address.removeprefix("0x") for address in validators])
+    turns = ledger.find_turns(node)
+    era = turns.find_era(number)
+    validators = era.validators if era else ledger.current(node.genesis)
+    return extra_data(consensus, sorted(validators), turns.find_round(number), turns.votes.get(number))
 
 
 def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: bool) -> dict[str, object]:
@@ -814,12 +881,12 @@ def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: b
         parent=ledger.block_hash(node, number - 1) if number else "0x" + "0" * 64,
         timestamp=ledger.timestamp(node, number),
         gas_limit=hex(ledger.read_gas_limit(node)),
-        extra_data=_build_extra_data(genesis, ledger.validators(node))
-        if number
-        else str(genesis.get("extraData", "0x")),
+        extra_data=_build_extra_data(ledger, node, genesis, number) if number else str(genesis.get("extraData", "0x")),
         miner="0x" + ("0" * 40 if votes or proposer is None else proposer.address),
         transactions=contents,
     )
+    if contents and contents[0]["from"] == pool.HOG:
+        header["gasUsed"] = header["gasLimit"]
     if "clique" not in config:
         header["mixHash"] = genesis.get("mixHash", header["mixHash"])
     if "londonBlock" in config:

@@ -20,6 +20,7 @@ from bevel_tui.platforms.ethereum import passwords, pod_transaction
 from bevel_tui.platforms.ethereum.signing import Item, decode, encode
 from bevel_tui.records.objects import JsonView
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
+from bevel_tui.sandbox.ledgers.ethereum.turns import CastVote
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 
@@ -116,8 +117,8 @@ def key_of(private: str) -> NodeKey:
     return NodeKey(key.to_bytes().hex(), public.to_bytes().hex(), public.to_canonical_address().hex())
 
 
-def extra_data(consensus: str, addresses: Sequence[str]) -> str:
-    """Return the genesis `extraData` that lists `addresses` as the initial validators.
+def extra_data(consensus: str, addresses: Sequence[str], round_number: int = 0, vote: CastVote | None = None) -> str:
+    """Return the `extraData` of a block that lists `addresses` as the validators.
 
     The formats follow the Besu documentation for QBFT, IBFT 2.0 and Clique, and EIP 650 for GoQuorum's IBFT. Raft has
     no validators.
@@ -129,11 +130,14 @@ def extra_data(consensus: str, addresses: Sequence[str]) -> str:
         return "0x" + bytes(32).hex()
     if consensus == "ibft":
         return "0x" + (bytes(32) + encode([validators, b"", []])).hex()
-    # The fields are vanity, validators, vote (none), round (0) and seals (none). QBFT encodes the round as an integer,
-    # so 0 is empty, whereas IBFT 2.0 uses 4 bytes.
-    vote: Item = [] if consensus == "qbft" else b""
-    round_number = b"" if consensus == "qbft" else bytes(4)
-    return "0x" + encode([bytes(32), validators, vote, round_number, []]).hex()
+    # The fields are vanity, validators, vote, round and seals (none). QBFT encodes the round and a vote to remove as
+    # integers, so 0 is empty, whereas IBFT 2.0 uses a fixed number of bytes.
+    is_qbft = consensus == "qbft"
+    ballot: Item = [] if is_qbft else b""
+    if vote is not None:
+        ballot = [bytes.fromhex(vote.candidate), b"\xff" if vote.joins else bytes(0 if is_qbft else 1)]
+    encoded_round: Item = round_number if is_qbft else round_number.to_bytes(4)
+    return "0x" + encode([bytes(32), validators, ballot, encoded_round, []]).hex()
 
 
 def validators_of(genesis: dict[str, object]) -> list[str]:

@@ -8,12 +8,15 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field
 
+from bevel_tui.sandbox.ledgers.ethereum.turns import CastVote, Turns
+
 
 @dataclass(slots=True)
 class Tally:
     """The validator addresses of one chain, and the open votes to change them."""
 
     validators: frozenset[str]
+    turns: Turns = field(default_factory=Turns)
     #: For each voter, maps candidates to whether they should be validators, in the order the votes will be cast.
     _proposals: dict[str, dict[str, bool]] = field(default_factory=dict)
     #: Maps each candidate to the validators whose blocks have voted to add or remove it.
@@ -30,23 +33,25 @@ class Tally:
             proposers = sorted(self.validators.intersection(running))
             if not any(map(self._list_candidates, proposers)):
                 break
-            self._cast_vote(proposers[number % len(proposers)])
+            vote = self._cast_vote(proposers[number % len(proposers)], number)
+            if vote is not None:
+                self.turns.votes[number] = vote
         self._counted_block = max(self._counted_block, newest)
 
     def count_at_once(self) -> None:
         """Count all queued votes immediately, for Jobs that do not wait for blocks."""
         for _ in range(sum(map(len, self._proposals.values()))):
             for voter in sorted(self.validators):
-                self._cast_vote(voter)
+                self._cast_vote(voter, self._counted_block)
 
     def _list_candidates(self, voter: str) -> list[str]:
         proposals = self._proposals.get(voter, {}) if voter in self.validators else {}
         return [candidate for candidate, joins in proposals.items() if joins != (candidate in self.validators)]
 
-    def _cast_vote(self, voter: str) -> None:
+    def _cast_vote(self, voter: str, number: int) -> CastVote | None:
         candidates = self._list_candidates(voter)
         if not candidates:
-            return
+            return None
         candidate = candidates[0]
         self._proposals[voter][candidate] = self._proposals[voter].pop(candidate)  # Move it to the end.
         voters = self._cast.setdefault(candidate, set())
@@ -54,3 +59,5 @@ class Tally:
         if len(voters & self.validators) * 2 > len(self.validators):
             self.validators ^= {candidate}
             del self._cast[candidate]
+            self.turns.begin_era(number, self.validators)
+        return CastVote(voter, candidate, self._proposals[voter][candidate])
