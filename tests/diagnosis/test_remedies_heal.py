@@ -57,6 +57,7 @@ NOT_TYPED = {
     "LEDGER-ROUNDS",
     "LEDGER-ISOLATED",  # its command is that of POD-HUNG
     "LEDGER-MESH",  # its command is that of POD-HUNG
+    "LEDGER-TURNS",  # tests/remedies/test_every_fault.py pastes its vote
     "LEDGER-CHANNEL",  # its command is a plain deployment
     "JOB-RESULT-GONE",  # tests/remedies/test_lost_objects.py follows its remedy
 }

@@ -58,7 +58,7 @@ _CLAUSES: dict[WaitReason, str] = {
 }
 #: for the faults that show even if no transaction is waiting
 _IDLE_CLAUSES: dict[WaitReason, str] = {
-    "crowded": "{filler} fills the blocks, so other senders' transactions have to wait",
+    "crowded": "{filler} fills the blocks, which leaves no room for other senders",
     "price": "the validators ask for a gas price of {limit:,} wei, but wallets are told to offer {offered:,}",
     "too-large": "a block now holds only {limit:,} gas, and a transfer needs {offered:,}",
 }

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
+from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.workloads.pod_requirements import environment, files
+from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 from bevel_tui.sandbox.workloads.shared_state import World
 
 #: containerd's error message for an executable that is not in the image.
@@ -13,6 +16,7 @@ _EXECUTABLE_NOT_FOUND = (
     'OCI runtime exec failed: exec failed: unable to start container process: exec: "{program}": executable file not '
     "found in $PATH"
 )
+_LOCAL_URL = re.compile(r"http://127\.0\.0\.1:(\d+)")
 
 
 async def run_command(
@@ -49,6 +53,17 @@ async def run_command(
             file_content = mounted.get(path)
             missing = CommandResult(1, errors=f"cat: {path}: No such file or directory\n")
             return missing if file_content is None else CommandResult(0, file_content.decode(errors="replace"))
+        case ("node", "-e", script, body) if (url := _LOCAL_URL.search(script)):
+            return _post_to_own_pod(world, cluster, obj, int(url[1]), body)
         case _:
             return CommandResult(126, errors=_EXECUTABLE_NOT_FOUND.replace("{program}", program))
     return CommandResult(0)
+
+
+def _post_to_own_pod(world: World, cluster: str, pod: Object, port: int, body: str) -> CommandResult:
+    """Stand in for a Node.js script that posts its argument to a port of its own pod."""
+    component = find_pod_component(world, world.sites[cluster], pod, port)
+    handler = world.services.http.get(component.serves.protocol) if component else None
+    if component is None or handler is None:
+        return CommandResult(1, errors=f"Error: connect ECONNREFUSED 127.0.0.1:{port}\n")
+    return CommandResult(0, handler(world, component, "POST", "/", body.encode()).body.decode())

@@ -447,13 +447,14 @@ class Ledger:
         known = [sent for sent in pending if sent.volume == volume or {volume, sent.volume} <= front]
         return [pool.PooledTransaction(sent.content, start + sent.arrival, sent.volume == volume) for sent in known]
 
-    def start_hog(self, node: SimulatedNode) -> None:
-        """Let one sender fill the blocks of a node's chain, starting with the next one."""
-        self._hogs[node.chain] = pool.GasHog(self.block_number(node) + 1)
-
-    def stop_hog(self, node: SimulatedNode) -> None:
-        """Leave the blocks of a node's chain to the other senders again."""
-        self._hogs[node.chain].last = max(number for _, number in self.update(node.genesis).copies.values())
+    def set_hog(self, node: SimulatedNode, is_active: bool) -> None:
+        """Start or stop a sender that fills the blocks of a node's chain, from the next block on."""
+        newest = max((number for _, number in self.update(node.genesis).copies.values()), default=0)
+        hog = self._hogs.get(node.chain)
+        if is_active and (hog is None or hog.last is not None):
+            self._hogs[node.chain] = pool.GasHog(newest + 1)
+        elif not is_active and hog is not None and hog.last is None:
+            hog.last = newest
 
     def find_hog_transaction(self, node: SimulatedNode, number: int) -> dict[str, object] | None:
         """Return the transaction that burns all the gas of a block, if there is one."""

@@ -1,49 +1,62 @@
-"""Faults in the data of a simulated Besu or GoQuorum chain, which no Kubernetes object shows."""
+"""Faults in the data of a simulated Besu or GoQuorum chain, which no Kubernetes object shows.
+
+They need a running chain. If there is none yet, they begin two minutes after its first node has started.
+"""
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable
+from functools import partial
 
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, SimulatedNode
 from bevel_tui.sandbox.workloads.active_faults import target_matches
 from bevel_tui.sandbox.workloads.fault import Fault
 from bevel_tui.sandbox.workloads.shared_state import World
+from bevel_tui.tasks import stop_tasks
 
 DEAD_VALIDATOR = "0x" + "dead" * 10
+_DELAY_SECONDS = 120.0
+_POLL_SECONDS = 5.0
+#: turns a fault on or off for a node's chain
+_Switch = Callable[[Ledger, SimulatedNode, bool], object]
 
 
-def _list_nodes(world: World, target: str) -> list[SimulatedNode]:
-    return [node for node in world.ledger(Ledger).nodes() if target_matches(target, node.site.name, node.pod)]
-
-
-async def fill_blocks(world: World, _servers: object, target: str) -> Callable[[], Awaitable[None]]:
-    """Let one sender fill every block of the matching nodes' chains."""
+async def _inject(switch: _Switch, world: World, _servers: object, target: str) -> Callable[[], Awaitable[None]]:
     ledger = world.ledger(Ledger)
-    chains = {node.chain: node for node in _list_nodes(world, target)}
-    for node in chains.values():
-        ledger.start_hog(node)
+
+    def list_nodes() -> list[SimulatedNode]:
+        return [node for node in ledger.nodes() if target_matches(target, node.site.name, node.pod)]
+
+    def turn(is_on: bool) -> None:
+        for node in list_nodes():
+            switch(ledger, node, is_on)
+
+    async def begin_later() -> None:
+        while not list_nodes():  # noqa: ASYNC110 - no event says that a pod runs a node
+            await asyncio.sleep(_POLL_SECONDS)
+        await asyncio.sleep(_DELAY_SECONDS)
+        turn(True)
 
     async def heal() -> None:
-        for node in chains.values():
-            ledger.stop_hog(node)
+        await stop_tasks(*waiting)
+        turn(False)
 
+    waiting = [] if list_nodes() else [asyncio.create_task(begin_later())]
+    turn(True)
     return heal
 
 
-async def vote_in_dead_validator(world: World, _servers: object, target: str) -> Callable[[], Awaitable[None]]:
-    """Let the matching nodes vote for an address that no node has. Healing makes them vote it out."""
-    ledger = world.ledger(Ledger)
-    for node in _list_nodes(world, target):
-        ledger.vote(node, DEAD_VALIDATOR, True)
-
-    async def heal() -> None:
-        for node in _list_nodes(world, target):
-            ledger.vote(node, DEAD_VALIDATOR, False)
-
-    return heal
+def _vote_on_dead_validator(ledger: Ledger, node: SimulatedNode, joins: bool) -> None:
+    ledger.vote(node, DEAD_VALIDATOR, joins)
 
 
 FAULTS: tuple[Fault, ...] = (
-    Fault("gas-hog", "LEDGER-CROWDED", "one sender fills every block of a running chain", script=fill_blocks),
-    Fault("dead-validator", "LEDGER-TURNS", "an address without a node is voted in", script=vote_in_dead_validator),
+    Fault("gas-hog", "LEDGER-CROWDED", "one sender fills every block", script=partial(_inject, Ledger.set_hog)),
+    Fault(
+        "dead-validator",
+        "LEDGER-TURNS",
+        "an address that no node has is voted in as a validator",
+        script=partial(_inject, _vote_on_dead_validator),
+    ),
 )
