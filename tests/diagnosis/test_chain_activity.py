@@ -9,6 +9,7 @@ import pytest
 from bevel_tui.diagnosis.configuration.chain_configuration import describe_chain
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.chain_facts import read_chain_facts
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states, read_shape
 from bevel_tui.platforms.ethereum.node_figures import describe_metrics
@@ -139,6 +140,7 @@ def test_the_next_block_gets_a_timeout_for_each_proposer_that_is_down():
 def test_a_sender_that_fills_every_block_is_an_outage():
     snapshot = observe(make_blocks(**FULL), hold(WAITING))
     assert list_reasons(snapshot) == [("crowded", True)]
+    assert evaluate_health(snapshot, snapshot.networks[0]).answer == "no"
     (root,) = diagnose(snapshot).roots
     assert (root.code, root.severity) == ("LEDGER-CROWDED", "error")
     assert root.cause == f"Transactions from {CLIENT} (bank) keep waiting, because {HOG} fills the blocks."
@@ -173,7 +175,9 @@ def test_one_waiting_sender_on_an_idle_chain_is_no_outage(fields, expected):
 
 def test_a_nonce_gap_is_only_a_note():
     snapshot = observe(make_blocks(), hold(replace(WAITING, nonce=6)))
-    assert read_facts(snapshot).note == f"transactions from {CLIENT} (bank) are queued behind a gap in the sender's nonces"
+    assert (
+        read_facts(snapshot).note == f"transactions from {CLIENT} (bank) are queued behind a gap in the sender's nonces"
+    )
     assert list_codes(snapshot) == []
 
 

@@ -25,7 +25,12 @@ HEIGHT = 3000
 def make_header(number, validators, vote=(), round_number=0):
     addresses = [bytes.fromhex(address[2:]) for address in validators]
     extra = encode([bytes(32), addresses, vote, round_number, [bytes(65)] * 2])
-    return {"number": hex(number), "timestamp": hex(number), "miner": validators[number % 2], "extraData": f"0x{extra.hex()}"}
+    return {
+        "number": hex(number),
+        "timestamp": hex(number),
+        "miner": validators[number % 2],
+        "extraData": f"0x{extra.hex()}",
+    }
 
 
 @dataclass
@@ -64,7 +69,9 @@ class FakeNode:
         self.peers = {*getattr(self, "peers", ()), request.transport.get_extra_info("peername")}
         calls = await request.json()
         if len(calls) > self.largest_batch:
-            return web.json_response({"error": {"code": -32005, "message": "Number of requests exceeds max batch size"}})
+            return web.json_response(
+                {"error": {"code": -32005, "message": "Number of requests exceeds max batch size"}}
+            )
         return web.json_response([self.reply(call) for call in calls])
 
 
@@ -101,7 +108,12 @@ async def test_a_pool_that_cannot_be_read_is_untested():
 
 async def test_a_failing_gas_estimate_is_a_refusal():
     (trial,) = (await ask(FakeNode(broken_method="eth_estimateGas"))).trials
-    assert (trial.outcome, trial.request, trial.detail, trial.refusals) == ("refused", "eth_estimateGas", "Internal error", 2)
+    assert (trial.outcome, trial.request, trial.detail, trial.refusals) == (
+        "refused",
+        "eth_estimateGas",
+        "Internal error",
+        2,
+    )
 
 
 @pytest.mark.parametrize(("status", "body"), [(401, '{"error": {}}'), (200, "<html>")])

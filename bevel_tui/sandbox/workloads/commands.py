@@ -53,7 +53,7 @@ async def run_command(
             file_content = mounted.get(path)
             missing = CommandResult(1, errors=f"cat: {path}: No such file or directory\n")
             return missing if file_content is None else CommandResult(0, file_content.decode(errors="replace"))
-        case ("node", "-e", script, body) if (url := _LOCAL_URL.search(script)):
+        case ("node", "-e", script, body) if url := _LOCAL_URL.search(script):
             return _post_to_own_pod(world, cluster, obj, int(url[1]), body)
         case _:
             return CommandResult(126, errors=_EXECUTABLE_NOT_FOUND.replace("{program}", program))
