@@ -244,4 +244,5 @@ def test_the_sequenced_pools_gauge_raises_no_alarm_because_it_counts_nonce_gaps(
     page += "besu_blockchain_chain_head_transaction_count 0.0\nbesu_transaction_pool_transactions 40.0\n"
     (figures,) = metrics.read_page(page, UNNAMED)
     assert figures.waiting == 40
+    assert list_suspects(peers=5, includes_gapped=figures.includes_gapped) == []
     assert [counts.waiting for counts in metrics.read_requests(page)] == [0, 0]

@@ -94,8 +94,9 @@ def test_every_fault_of_the_sandbox_is_recorded() -> None:
         path.stem.partition("sandbox-")[2]: path.parent.name.upper() for path in FILES if "sandbox-" in path.stem
     }
     faults = [f for f in FAULTS if f.effect is None or f.effect.at not in {"type", "announce", "answer", "vote"}]
-    needs_ledger = {"NET-PARTITION", "LEDGER-CROWDED", "LEDGER-TURNS"}
-    assert recorded == {f.name: f.code for f in faults if f.code not in needs_ledger and f.scope != "hop"}
+    assert recorded == {
+        f.name: f.code for f in faults if f.code != "NET-PARTITION" and f.scope not in {"hop", "ledger"}
+    }
 
 
 def test_a_recording_is_comparable_and_stays_what_it_is() -> None:

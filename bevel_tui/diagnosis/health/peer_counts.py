@@ -104,6 +104,7 @@ def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
     if all(count_seen([report]) >= _count_configured(report.source, states) for report in reports):
         return []
     pending = [report for report in reports if report.figures.waiting and report.figures.peers]
+    pending = [report for report in pending if not report.figures.includes_gapped]
     if group_by_cluster(pending).keys() == group_by_cluster(reports).keys():
         pending = [report for report in pending if not 0 < report.figures.waited < (report.figures.block_age or 0.0)]
     return [report.source for report in pending]

@@ -142,7 +142,7 @@ def _report_waiting(network: NetworkFacts, shape: LedgerShape, health: Health, g
     validators = [state for state in health.nodes if state.node.role == "validator" and state.has_answered]
     place = (group.nodes if group.reason == "unshared" else validators or group.nodes or health.nodes)[0]
     if group.reason == "crowded":
-        remedy = _advise_on_filler(network, shape, group)
+        remedy = _advise_on_filler(shape, group)
     else:
         text, subcommand = _REMEDIES[group.reason]
         remedy = Remedy(text, _choose_command(network, place, subcommand))
@@ -159,7 +159,7 @@ def _choose_command(network: NetworkFacts, place: NodeState, subcommand: str) ->
     return kubectl(place.node.namespace, f"delete pod {place.pod}")
 
 
-def _advise_on_filler(network: NetworkFacts, shape: LedgerShape, group: WaitingGroup) -> Remedy:
+def _advise_on_filler(shape: LedgerShape, group: WaitingGroup) -> Remedy:
     sentences = [f"Stop the application that sends from {group.filler}."]
     if not shape.network.platform.joins_chain:
         senders = ",".join(sorted({entry.sender.sender for entry in group.entries})[:8]) or "ADDRESS,ADDRESS"
@@ -168,8 +168,7 @@ def _advise_on_filler(network: NetworkFacts, shape: LedgerShape, group: WaitingG
             "The transactions that it has already sent stay in the pools. To let your own go first, also set "
             f'`BESU_TX_POOL_PRIORITY_SENDERS: "{senders}"` in `pods.roles.validator.env`.'
         )
-    sentences.append("Afterwards, send a test transaction:")
-    return Remedy(" ".join(sentences), bevel_tui_command(network.name, "check --transaction"), Basis.RELATED)
+    return Remedy(" ".join(sentences), basis=Basis.RELATED)
 
 
 def _list_evidence(states: Sequence[NodeState], group: WaitingGroup) -> Iterator[str]:

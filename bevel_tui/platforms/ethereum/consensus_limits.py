@@ -82,5 +82,5 @@ def describe_cluster_loss(network: Network) -> Iterator[str]:
     yield (
         f"{fact} stops with the loss of cluster {join_names(critical, 'or')}"
         if critical
-        else f"{fact} survives the loss of any one cluster"
+        else f"{fact} survives the loss of any one cluster, unless others are voted in"
     )

@@ -80,7 +80,7 @@ def _read_page(page: str, node: LedgerMetrics) -> list[LedgerMetrics]:
     gapped = sum(sample.value for sample in read_samples(page, LAYERED_POOL) if sample.has_labels(layer="sparse"))
     node = replace(node, committed=numbers.get(_COMMITTED), gapped=gapped)
     if SEQUENCED_POOL in numbers and LAYERED_POOL not in numbers:
-        return [replace(node, waiting=numbers[SEQUENCED_POOL])]
+        return [replace(node, waiting=numbers[SEQUENCED_POOL], includes_gapped=True)]
     return [replace(node, waiting=numbers.get(LAYERED_POOL))]
 
 

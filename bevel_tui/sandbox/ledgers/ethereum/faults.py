@@ -22,7 +22,7 @@ _POLL_SECONDS = 5.0
 _Switch = Callable[[Ledger, SimulatedNode, bool], object]
 
 
-async def _inject(switch: _Switch, world: World, _servers: object, target: str) -> Callable[[], Awaitable[None]]:
+async def _inject(switch: _Switch, world: World, target: str) -> Callable[[], Awaitable[None]]:
     ledger = world.ledger(Ledger)
 
     def list_nodes() -> list[SimulatedNode]:
@@ -52,11 +52,18 @@ def _vote_on_dead_validator(ledger: Ledger, node: SimulatedNode, joins: bool) ->
 
 
 FAULTS: tuple[Fault, ...] = (
-    Fault("gas-hog", "LEDGER-CROWDED", "one sender fills every block", script=partial(_inject, Ledger.set_hog)),
+    Fault(
+        "gas-hog",
+        "LEDGER-CROWDED",
+        "one sender fills every block",
+        scope="ledger",
+        script=partial(_inject, Ledger.set_hog),
+    ),
     Fault(
         "dead-validator",
         "LEDGER-TURNS",
         "an address that no node has is voted in as a validator",
+        scope="ledger",
         script=partial(_inject, _vote_on_dead_validator),
     ),
 )
