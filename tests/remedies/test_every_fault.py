@@ -31,6 +31,7 @@ PLACES = {
     "corda-enterprise-one-cluster": ("bevel-main", "supplychain-ent", "idman-cenm-0"),
     "substrate-one-cluster": ("bevel-east", "oem-subs", "oem-member-1-node-substrate-node-0"),
     "fabric-one-cluster": ("bevel-east", "carrier-net", "fabric-peernode-peer0-0"),
+    "fabric-chaincode": ("bevel-east", "carrier-net", "fabric-peernode-peer0-0"),
     "fabric-two-clusters": ("bevel-west", "carrier-net", "fabric-peernode-peer0-0"),
 }
 #: the stages that only a starting pod goes through
@@ -39,7 +40,7 @@ STARTUP_STAGES = {"schedule", "mount", "pull", "configure", "run"}
 REPEATED = {
     "start-error", "external-dns-missing", "init-crash", "unknown-os", "certificates-late", "members-missing",
     "channel-missing", "certificate-unknown", "ca-missing", "database-down", "not-registered", "cenm-asleep",
-    "cenm-login", "keys-missing",
+    "cenm-login", "keys-missing", "policy-typo",
 }  # fmt: skip
 NEW_CERTIFICATE, _ = self_signed("node", ["node.supplychain-bes.example.com"], days=365)
 
