@@ -16,12 +16,14 @@ from typing import Any, NamedTuple, TypeGuard, TypeVar, cast
 
 from bevel_tui.clusters.kube.client import ApiError, Key, KubeClient, Objects, Selection, WatchEvent, identify
 from bevel_tui.clusters.kube.credentials import Credentials
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, MutableObject
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, JsonView, MutableObject
 from bevel_tui.records.steps import ObjectRef
 
 T = TypeVar("T")
 #: requests to this API group are read-only even though they use POST
 _ACCESS_REVIEWS = "/apis/authorization.k8s.io/"
+#: the cache key of the names of the server's API groups
+_GROUPS = "groups"
 
 
 class _CachedList(NamedTuple):
@@ -124,6 +126,25 @@ class CachingClient(KubeClient):
         """Load a list into the cache without the cost of copying its objects for the caller. May raise ApiError."""
         if self._cache is not None:
             await self._fetch_list(self._cache, selection)
+
+    async def prefetch_groups(self) -> None:
+        """Cache the server's API groups, so that a kind in any other group costs no request. May raise ApiError."""
+        send = partial(super().request, "GET", "/apis")
+
+        async def read() -> frozenset[str]:
+            return frozenset(group.text("name") for group in JsonView(await send()).parts("groups"))
+
+        if self._cache is not None:
+            await self._cache.fetch(_GROUPS, read)
+
+    async def path(self, ref: ObjectRef, *, named: bool = True) -> str:
+        """Return a URL path like `KubeClient.path`. Raise ApiError (404) if the kind's API group is known to be absent."""
+        group = ref.api_version.rpartition("/")[0]
+        if self._cache is not None and "." in group:
+            served = await self._cache.find(_GROUPS)
+            if served and isinstance(served, frozenset) and group not in served:
+                raise ApiError(404, "NotFound", f"the server does not support the kind {ref.kind} in {ref.api_version}")
+        return await super().path(ref, named=named)
 
     async def _list(self, selection: Selection) -> tuple[Objects, str]:
         if self._cache is None or selection.is_metadata_only:
