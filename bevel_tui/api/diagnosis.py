@@ -70,17 +70,21 @@ async def snapshot(
     probe: bool = False,
     namespaces: Iterable[str] = (),
     on_progress: Callable[[Snapshot], None] | None = None,
+    probe_others: bool = True,
 ) -> Snapshot:
     """Take one complete snapshot, like those that `watch` produces.
 
     With `probe`, the snapshot includes reachability checks and the nodes' responses. `on_progress` receives partial
-    snapshots while the clusters are being read.
+    snapshots while the clusters are being read. Set `probe_others` to false to check only `networks`, and not the other
+    networks in their clusters.
 
     Raises BevelError: context-unknown, kubeconfig-unreadable, or usage if no network is found.
     """
     from bevel_tui.operations.watch.watch import take_snapshot
 
-    return await take_snapshot(_make_scope(networks, contexts, namespaces, kubeconfig), probe=probe, show=on_progress)
+    scope = _make_scope(networks, contexts, namespaces, kubeconfig)
+    scope.probes_others = probe_others
+    return await take_snapshot(scope, probe=probe, show=on_progress)
 
 
 def diagnose(snapshot: Snapshot, *, kubeconfig: str | None = None) -> Diagnosis:

@@ -67,7 +67,7 @@ def command(
     from bevel_tui.views.local_findings import adapt_findings
     from bevel_tui.views.one_network import select_network
 
-    snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks)
+    snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks, probe_others=save is not None)
     if save is not None:
         with explain_failed_write(save):
             api.save_snapshot(snapshot, save)
@@ -90,10 +90,11 @@ def command(
 
 
 def get_snapshot(
-    file: Path | None, preset: str | None, kubeconfig: str | None, *, probe: bool
+    file: Path | None, preset: str | None, kubeconfig: str | None, *, probe: bool, probe_others: bool = True
 ) -> tuple[Snapshot, str | None]:
     """Load a snapshot from `file` or take a new one, and return it with the name of the preset's network, if any.
 
+    Without `probe_others`, the other networks in the preset's clusters are not checked.
     Raises BevelError, or UsageError if both a file and a preset are given.
     """
     from bevel_tui.cli.common.status_preview import open_preview
@@ -104,7 +105,13 @@ def get_snapshot(
     with open_preview() as show:
         snapshot = run_blocking(
             api.snapshot(
-                networks, contexts, kubeconfig=kubeconfig, probe=probe, namespaces=namespaces, on_progress=show
+                networks,
+                contexts,
+                kubeconfig=kubeconfig,
+                probe=probe,
+                namespaces=namespaces,
+                on_progress=show,
+                probe_others=probe_others,
             )
         )
     return snapshot, networks[0].name if networks else None

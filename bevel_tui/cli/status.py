@@ -38,7 +38,7 @@ def command(
     from bevel_tui.views.one_network import select_network
     from bevel_tui.views.overview import overview
 
-    snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks)
+    snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks, probe_others=False)
     snapshot, diagnosis = select_network(snapshot, api.diagnose(snapshot, kubeconfig=kubeconfig), network)
     if output == "json":
         sys.stdout.write(status.to_json(overview(snapshot, diagnosis), diagnosis, snapshot) + "\n")

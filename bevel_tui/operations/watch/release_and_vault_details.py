@@ -46,7 +46,10 @@ def read_releases(
         key = (release.namespace, release.name)
         if key not in newest or newest[key].revision < release.revision:
             newest[key] = release
-    for obj in map(KubeObject, chain(*objects.values())):
+    annotated = (
+        obj for obj in chain(*objects.values()) if "annotations" in obj.get("metadata", ())
+    )  # few have any left
+    for obj in map(KubeObject, annotated):
         if HELM_RELEASE in obj.annotations and obj.namespace:
             key = (obj.namespace, obj.annotations[HELM_RELEASE])
             newest.setdefault(key, ReleaseState(*key, revision=0, status="deployed"))

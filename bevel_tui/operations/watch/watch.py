@@ -15,6 +15,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Itera
 from dataclasses import dataclass, replace
 from functools import cache, partial
 from itertools import chain, starmap
+from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.bug_reports import report_task_failure
 from bevel_tui.clusters.connect_clusters import connect_client, read_simulation
@@ -54,7 +55,6 @@ from bevel_tui.plan.decide.proposal import Planner, make_caching_planner
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory, list_stopped_presets
-from bevel_tui.records.chain_reading import ChainReading
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
@@ -63,11 +63,16 @@ from bevel_tui.records.snapshot import LedgerMetrics, ListedVoters, NetworkFacts
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_or_stop, gather_outcomes, run_tasks, stop_tasks
 
+if TYPE_CHECKING:
+    from bevel_tui.records.chain_reading import ChainReading
+
 #: in seconds: the debounce delay, the interval between snapshots when nothing changes, and the maximum age of a
 #: cluster's snapshot
 DEBOUNCE = 0.1
 TICK = 1.0
 AGED = 3.0
+#: seconds for which a snapshot is returned again if nothing has changed; shorter than any duration that a rule tests
+_REUSE_SECONDS = 0.5
 #: seconds to wait for slow clusters before taking the first snapshot without them
 TIMEOUT_SECONDS = 4.0
 #: seconds after which a single snapshot starts on the clusters that have responded
@@ -87,7 +92,8 @@ class WatchScope:
 
     `probe` is the number of seconds between rounds of reachability checks, or None to disable them. If `namespaces` is
     set, only networks with an organization in one of those namespaces are watched, as that organization's operator sees
-    them: objects in other organizations' namespaces are omitted.
+    them: objects in other organizations' namespaces are omitted. Without `probes_others`, a single snapshot only checks
+    `networks`, and not the other networks that it finds in their clusters.
     """
 
     networks: tuple[Network, ...] = ()
@@ -96,6 +102,19 @@ class WatchScope:
     probe: float | None = None
     namespaces: frozenset[str] = frozenset()
     connect: Connect = connect_client
+    probes_others: bool = True
+
+
+class _MergedSnapshot(NamedTuple):
+    """A snapshot before and after the nodes' metrics were merged into it."""
+
+    unmerged: Snapshot
+    metrics: tuple[LedgerMetrics, ...]
+    merged: Snapshot
+
+    def is_current(self, unmerged: Snapshot, metrics: tuple[LedgerMetrics, ...]) -> bool:
+        is_recent = 0.0 <= unmerged.taken - self.unmerged.taken < _REUSE_SECONDS
+        return is_recent and metrics == self.metrics and not _is_different(self.unmerged, unmerged)
 
 
 class Watching:
@@ -140,6 +159,7 @@ class Watching:
         self._tasks: dict[ContextChoice, asyncio.Task[None]] = {}
         self._changed = asyncio.Event()
         self._comparisons: dict[ContextChoice, ClusterComparison] = {}
+        self._latest: _MergedSnapshot | None = None
         self._probers: list[asyncio.Task[None]] = []
 
     async def __aenter__(self) -> Watching:
@@ -191,7 +211,7 @@ class Watching:
 
     def running_networks(self) -> tuple[Network, ...]:
         """Return the known networks, excluding stopped ones."""
-        snapshot = self.now()
+        snapshot = self._list_objects()
         stopped = {facts.name for facts in snapshot.networks if is_stopped(snapshot, facts)}
         return tuple(network for network in self.networks() if network.name not in stopped)
 
@@ -255,12 +275,11 @@ class Watching:
             raise next(iter(self._conflicts.values()))
 
     def now(self) -> Snapshot:
-        """Return the current snapshot of all clusters."""
-        self._update_feeds()
-        clusters = tuple(feed.snapshot(aged=AGED) for feed in self._list_shown_feeds())
-        recorded = (self.describe(name) for name in self._facts if name not in self._conflicts)
-        networks = (replace(one, voters=self.voters[one.name]) if one.name in self.voters else one for one in recorded)
-        snapshot = Snapshot(time.time(), clusters, tuple(networks))
+        """Return the current snapshot of all clusters.
+
+        For a moment, the same object is returned unless something changes, so that what it has cached is used again.
+        """
+        snapshot = self._list_objects()
         for network in snapshot.networks:
             self._forget_outdated_answers(snapshot, network)
         snapshot = replace(
@@ -270,7 +289,19 @@ class Watching:
             answers=tuple(answer for nodes in self.nodes.values() for answer in nodes.answers),
         )
         metrics = tuple(figures for nodes in self.nodes.values() for figures in nodes.figures)
-        return replace(snapshot, ledgers=merge_metrics(snapshot, metrics))
+        if self._latest is None or not self._latest.is_current(snapshot, metrics):
+            self._latest = _MergedSnapshot(
+                snapshot, metrics, replace(snapshot, ledgers=merge_metrics(snapshot, metrics))
+            )
+        return self._latest.merged
+
+    def _list_objects(self) -> Snapshot:
+        """Return a snapshot without the checks and the nodes' responses."""
+        self._update_feeds()
+        clusters = tuple(feed.snapshot(aged=AGED) for feed in self._list_shown_feeds())
+        recorded = (self.describe(name) for name in self._facts if name not in self._conflicts)
+        networks = (replace(one, voters=self.voters[one.name]) if one.name in self.voters else one for one in recorded)
+        return Snapshot(time.time(), clusters, tuple(networks))
 
     def _forget_outdated_answers(self, snapshot: Snapshot, network: NetworkFacts) -> None:
         if is_run_active(snapshot, network.name):
@@ -598,7 +629,7 @@ async def _prefetch_lists(client: CachingClient) -> None:
 
     kinds = [(each.api_version, each.kind, each.place) for each in KINDS if not each.metadata_only]
     lists = starmap(prefetch, [("v1", "ConfigMap", HOME), *kinds, (KUSTOMIZE_API, "Kustomization", None)])
-    await gather_outcomes([read_simulation(client), *lists])
+    await gather_outcomes([client.prefetch_groups(), read_simulation(client), *lists])
 
 
 def _select_namespaces(facts: NetworkFacts, cluster: str, wanted: frozenset[str]) -> set[str]:
@@ -644,7 +675,9 @@ async def _read_once(
         results = await _examine_while_connecting(watching, within, probe)
         snapshot = await complete_snapshot(watching)
         failures = [read_last_failure(one.name, watching.names(one.name)) for one in watching.running_networks()]
-        snapshot = replace(snapshot, checks=(*snapshot.checks, *results, *filter(None, failures)))
+        results += filter(None, failures)
+        if results:  # a copy would have to be evaluated again
+            snapshot = replace(snapshot, checks=(*snapshot.checks, *results))
     if not snapshot.clusters:
         raise no_network_found_error(watching)
     return snapshot
@@ -685,6 +718,10 @@ async def _examine_networks(watching: Watching, within: float, probe: bool) -> l
     running = watching.running_networks()
     # report data loss in a stopped network only if the user asked for that network
     to_check = watching.networks() if watching.wanted.networks else running
+    if watching.wanted.networks and not watching.wanted.probes_others:
+        names = {network.name for network in watching.wanted.networks}
+        running = tuple(network for network in running if network.name in names)
+        to_check = tuple(network for network in to_check if network.name in names)
     verdicts, health_results, _ = await gather_or_stop(
         gather_or_stop(*(read_deploy_refusals(watching, network, within) for network in to_check)),
         gather_or_stop(*(examine_once(watching, network) for network in running if probe)),

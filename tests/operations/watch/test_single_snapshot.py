@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import AsyncIterator
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -12,9 +14,12 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.state import inventory
 from bevel_tui.diagnosis.health.model import Health
-from bevel_tui.operations.watch import checks
+from bevel_tui.network.save import dump
+from bevel_tui.operations.watch import checks, watch
 from bevel_tui.operations.watch.watch import WatchScope, take_snapshot
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from tests.virtual import play
 
@@ -112,3 +117,45 @@ def test_timeouts_of_queries_and_checks_do_not_add_up(monkeypatch: pytest.Monkey
         [False],
         pytest.approx(NETWORK.probe.timeout, abs=0.1),
     )
+
+
+async def test_kinds_of_absent_api_groups_cost_no_requests(tmp_path: Path) -> None:
+    async with SimulatedCluster(NETWORK.clusters[0].context) as server:
+        kubeconfig = write_kubeconfig([server], tmp_path / "kubeconfig")
+        paths: list[str] = []
+        server.faults.append(lambda request: paths.append(request.path))
+        await take_snapshot(WatchScope(networks=(NETWORK,), kubeconfig=str(kubeconfig)))
+    assert [path for path in paths if re.search("ambassador|gateway|flux|coreos", path)] == []
+    assert "/apis/networking.k8s.io/v1/ingresses" in paths
+    assert len(paths) <= 33
+
+
+@pytest.mark.parametrize(("probes_others", "names"), [(True, {NETWORK.name, "other"}), (False, {NETWORK.name})])
+async def test_other_networks_in_the_cluster_are_only_checked_on_request(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, probes_others: bool, names: set[str]
+) -> None:
+    examined = set()
+
+    async def examine(_: object, network: Any) -> bool:
+        examined.add(network.name)
+        return True
+
+    other = NETWORK.model_copy(update={"name": "other"})
+    async with await KubeClient.connect(NETWORK.clusters[0].context, cluster.scope.kubeconfig) as client:
+        await inventory.write(client, inventory.document(other.name, dump(other), "plan", other.clusters[0].name))
+    monkeypatch.setattr(checks, "examine_once", examine)
+    snapshot = await take_snapshot(replace(cluster.scope, probes_others=probes_others), probe=True)
+    assert (examined, len(snapshot.networks)) == (names, 2)
+
+
+async def test_a_snapshot_is_evaluated_again_only_after_a_change(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(watch, "_REUSE_SECONDS", 60.0)
+    result = CheckResult(id="protocol", cluster="east", target="node", status="ok", summary="")
+    async with watch.Watching(cluster.scope, is_single=True) as watching:
+        await watching.settled(30.0)
+        first = watching.now()
+        assert watching.now() is first
+        watching.checks.put(NETWORK.name, "east", watching.checks.begin(), (result,))
+        assert watching.now().checks == (result,)
