@@ -42,6 +42,8 @@ PARTNER_DIFFERS = "partner-differs"
 ALLOWLIST_DIFFERS = "allowlist-differs"
 #: `Effect.code`: the preset changes something that only the partner can change
 PARTNER_UNCHANGED = "partner-unchanged"
+#: `Effect.code`: a deployment restores a value of the preset that was changed on the ledger
+SETTING_REVERTED = "setting-reverted"
 #: `Effect.code`: a setting on the ledger differs from the preset, and a deployment cannot restore it
 SETTING_DIFFERS = "setting-differs"
 #: effects that describe the current state, so they are shown even if nothing would change

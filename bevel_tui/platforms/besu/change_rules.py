@@ -12,6 +12,7 @@ from bevel_tui.platforms.besu.chain_rule_effects import list_rule_effects
 from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.partners.effects import list_partner_effects
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
+from bevel_tui.platforms.besu.voted_out import describe_voted_out
 from bevel_tui.platforms.common.membership import Member
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.service_names import refuse_naming_change
@@ -34,6 +35,7 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
     yield from list_rule_effects(recorded_state, wanted)
     yield from _find_account_changes(read_settings(recorded_state.founding), read_settings(wanted))
     yield from _find_stopped_departing_validators(recorded_state, wanted)
+    yield from describe_voted_out(recorded_state, wanted)
     yield from _find_allowlist_change(recorded_state, wanted)
     yield from _find_size_limit(recorded_state, wanted)
     if wanted.gateway.type == "none":

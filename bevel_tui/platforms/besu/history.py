@@ -17,8 +17,9 @@ from bevel_tui.platforms.besu import observed_rules
 from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_rollout_seconds
 from bevel_tui.platforms.besu.founding import can_share_genesis
 from bevel_tui.platforms.besu.versions import read_settings
+from bevel_tui.platforms.besu.voted_out import can_vote_back, list_voted_out
 from bevel_tui.platforms.common.membership import Member, list_nodes
-from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import history
@@ -35,6 +36,7 @@ from bevel_tui.records.steps import ObjectRef
 _CHANGES_KEY = "rule-changes.json"
 _EXTERNAL_NODES_KEY = "external-nodes"
 _GAS_TARGET_KEY = "gas-target"
+_REPEATED_VOTES_KEY = "repeated-votes"
 #: Older versions of bevel-tui would undo rule changes that they don't know about. They parse this entry as a number, so
 #: appending the remark makes them stop with an error.
 _COUNT_KEY = "validators"
@@ -58,6 +60,8 @@ class BesuHistory(ValidatorHistory):
     has_gas_target: bool = False
     #: once set, the Job for external nodes stays in the plan, because it also removes the last one
     had_external_nodes: bool = False
+    #: how many deployments have voted validators in again; each needs new Jobs, because Helm never reruns one
+    repeated_votes: int = 0
     #: whether this run creates the genesis with the validators of all organizations; not stored
     has_shared_genesis: bool = field(default=False, compare=False)
     #: the time of a change that took effect, but whose rules are missing from both the records and the nodes; not
@@ -122,6 +126,9 @@ def after(recorded_state: PermanentFacts, network: Network) -> BesuHistory:
         return ledger
     if read_settings(network).external_nodes:
         ledger = replace(ledger, had_external_nodes=True)
+    if list_voted_out(recorded_state, network) and can_vote_back(network):
+        voters = ledger.voters or {founder(network).name: ledger.of_founder}
+        ledger = replace(ledger, voters=voters, repeated_votes=ledger.repeated_votes + 1)
     if (
         recorded_state.ledger is None
         and recorded_state.applied is recorded_state.founding
@@ -136,6 +143,17 @@ def after(recorded_state: PermanentFacts, network: Network) -> BesuHistory:
         has_shared_genesis=False,
         has_gas_target=ledger.has_gas_target or has_other_limit,
     )
+
+
+def can_compare_settings(recorded_state: PermanentFacts) -> bool:
+    """Return whether a deployment has set the ledger's validators. See `History`."""
+    has_completed = recorded_state.is_complete or recorded_state.completed is not None
+    return has_completed and not recorded_state.applied.platform.joins_chain
+
+
+def has_outside_changes(recorded_state: PermanentFacts, network: Network) -> bool:
+    """Return whether a validator of `network` was voted out. See `History`."""
+    return bool(list_voted_out(recorded_state, network))
 
 
 def settle(recorded_state: PermanentFacts, installed: Mapping[str, Installed]) -> BesuHistory:
@@ -397,6 +415,8 @@ def to_data(ledger: BesuHistory) -> dict[str, str]:
         data[_CHANGES_KEY] = json.dumps([asdict(change) for change in ledger.changes], sort_keys=True)
     if ledger.had_external_nodes:
         data[_EXTERNAL_NODES_KEY] = "yes"
+    if ledger.repeated_votes:
+        data[_REPEATED_VOTES_KEY] = str(ledger.repeated_votes)
     if ledger.has_gas_target:
         data[_GAS_TARGET_KEY] = "yes"
     if ledger.changes or ledger.has_gas_target:
@@ -408,7 +428,10 @@ def of_data(data: Mapping[str, str], founding: Network) -> BesuHistory:
     """Parse the history from ConfigMap data. Raise ValueError, KeyError or TypeError if the data is invalid."""
     changes = tuple(_read_change(JsonView(entry)) for entry in json.loads(data.get(_CHANGES_KEY) or "[]"))
     ledger = BesuHistory(
-        changes=changes, has_gas_target=_GAS_TARGET_KEY in data, had_external_nodes=_EXTERNAL_NODES_KEY in data
+        changes=changes,
+        has_gas_target=_GAS_TARGET_KEY in data,
+        had_external_nodes=_EXTERNAL_NODES_KEY in data,
+        repeated_votes=int(data.get(_REPEATED_VOTES_KEY) or 0),
     )
     count = data.get(_COUNT_KEY, "").partition(";")[0]
     return _with_validators(ledger, history.of_data({**data, _COUNT_KEY: count}, founding))

@@ -53,17 +53,17 @@ _LIST_METHODS = {
 _DOWNLOAD_SECONDS = 600
 
 
-def plan_membership(network: Network, peak_validator_counts: Mapping[str, int]) -> list[Step]:
+def plan_membership(network: Network, peak_validator_counts: Mapping[str, int], repeated_votes: int) -> list[Step]:
     """Plan the announcement and admission steps of all organizations.
 
     `peak_validator_counts` maps each organization to the highest number of validators it has ever had. It is empty as
-    long as all validators are in the genesis.
+    long as all validators are in the genesis. `repeated_votes` is that of the `BesuHistory`.
     """
     steps: list[Step] = []
     if read_settings(network).node_allowlist:
         steps += _AdmissionRound(network, "nodes", peak_validator_counts).plan()
     if peak_validator_counts:
-        steps += _AdmissionRound(network, "validators", peak_validator_counts).plan()
+        steps += _AdmissionRound(network, "validators", peak_validator_counts, repeated_votes).plan()
     return steps
 
 
@@ -74,6 +74,7 @@ class _AdmissionRound:
     network: Network
     subject: Literal["nodes", "validators"]
     peak_validator_counts: Mapping[str, int]
+    repeated_votes: int = 0
 
     def plan(self) -> list[Step]:
         deployed = [organization for organization in self.network.organizations if organization.state == "new"]
@@ -228,6 +229,8 @@ class _AdmissionRound:
             "URLS": join_urls(self.network, organization, nodes),
             "LIST_METHOD": _LIST_METHODS[consensus],
             "VOTE_METHOD": METHODS["besu", consensus] if self.subject == "validators" else "",
+            # the script ignores it, but a new value replaces the completed Job
+            **({"REPETITION": str(self.repeated_votes)} if self.repeated_votes else {}),
         }
 
     def _wait_for_names(self, organization: Organization, others: Sequence[Organization]) -> tuple[StepNeed, ...]:

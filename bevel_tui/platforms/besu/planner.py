@@ -62,7 +62,7 @@ def steps(
     """
     planned = (
         *_BesuPlanner.plan(network, ports, recorded_state),
-        *plan_membership(network, list_voters(recorded_state, network)),
+        *plan_membership(network, list_voters(recorded_state, network), read_history(recorded_state).repeated_votes),
     )
     if network.platform.list_external_nodes() or read_history(recorded_state).had_external_nodes:
         own = (organization for organization in network.organizations if organization.state == "new")

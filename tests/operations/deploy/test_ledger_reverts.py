@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.outside_changes import commit_definition, update_channel
 from tests.deployed import with_deployed_copy
@@ -74,3 +75,19 @@ async def test_deploy_adds_a_removed_member_and_consenter_again(deployed):
 
     assert len(await deploy_as_previewed(deployed)) == 2
     assert (channel.members, channel.consenters) == (members, consenters)
+
+
+@pytest.mark.repeated
+@with_deployed_copy("besu-two-clusters")
+async def test_deploy_votes_a_validator_in_again_without_a_restart(deployed):
+    world = deployed.sandbox.runtime.world
+    ledger = world.ledger(Ledger)
+    genesis = next(ledger.nodes()).genesis
+    validators = ledger.current(genesis)
+    for _ in range(2):
+        for node in ledger.nodes():
+            ledger.vote(node, f"0x{min(validators)}", False)
+        await world.clock.sleep(300)
+        assert not any(row.restarts for row in (await api.preview(deployed.network, deployed.options)).rows)
+        assert len(await deploy_as_previewed(deployed)) == 1
+        assert ledger.current(genesis) == validators

@@ -20,7 +20,7 @@ from bevel_tui.platforms.fabric.configuration.preset_differences import (
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define, list_places
 from bevel_tui.platforms.fabric.names import channels, list_custom_msp_ids
 from bevel_tui.platforms.fabric.settings import Chaincode
-from bevel_tui.records.effects import SETTING_DIFFERS, Effect, make_effect
+from bevel_tui.records.effects import SETTING_DIFFERS, SETTING_REVERTED, Effect, make_effect
 from bevel_tui.records.ledger_configuration import PresetDifference
 from bevel_tui.records.network import Network
 
@@ -127,4 +127,4 @@ def _describe_difference(place: str, subject: str, difference: PresetDifference)
         return make_effect(SETTING_DIFFERS, subject, sentence, "warning")
     sentence = f"a manual change to {place} is reverted: {value} -> {preset_value}"
     result = f"a manual change to {place} was reverted: {value} -> {preset_value}"
-    return make_effect("setting-reverted", subject, sentence, "warning", result=result)
+    return make_effect(SETTING_REVERTED, subject, sentence, "warning", result=result)

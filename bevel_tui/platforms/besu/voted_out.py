@@ -1,0 +1,48 @@
+"""Find the preset's validators that were voted out by hand, which a deployment votes in again. No I/O."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bevel_tui.platforms.common.membership import list_nodes
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.ethereum.members import VALIDATORS
+from bevel_tui.records.effects import SETTING_DIFFERS, SETTING_REVERTED, Effect, make_effect
+from bevel_tui.records.network import Network
+
+
+def can_vote_back(network: Network) -> bool:
+    """Return whether a deployment can vote a validator in again. Bevel's own voting chart only runs once."""
+    is_own = all(organization.managed and organization.state == "new" for organization in network.organizations)
+    return (
+        network.platform.type == "besu" and is_own and network.has_current_defaults and not network.platform.joins_chain
+    )
+
+
+def list_voted_out(recorded_state: PermanentFacts, wanted: Network) -> list[tuple[str, str]]:
+    """Return the (organization, release) of each validator that the ledger does not list, although no preset removed it."""
+    listed = recorded_state.listed.members.get(VALIDATORS)
+    if not listed or not (recorded_state.is_complete or recorded_state.completed):
+        return []
+    keys = recorded_state.listed.node_keys
+    earlier = set(list_nodes(recorded_state.deployed, "validator")) & set(
+        list_nodes(recorded_state.applied, "validator")
+    )
+    return [
+        node
+        for node in list_nodes(wanted, "validator")
+        if node in earlier and node in keys and keys[node] not in listed
+    ]
+
+
+def describe_voted_out(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    """Yield what a deployment does about each validator that was voted out."""
+    for node in list_voted_out(recorded_state, wanted):
+        name = "/".join(node)
+        if can_vote_back(wanted):
+            sentence = f"a manual change to the validators is reverted: {name} is voted in again"
+            result = f"a manual change to the validators was reverted: {name} was voted in again"
+            yield make_effect(SETTING_REVERTED, name, sentence, "warning", result=result)
+        else:
+            sentence = f"{name} was voted out; it stays out until more than half of the validators vote for it again"
+            yield make_effect(SETTING_DIFFERS, name, sentence, "warning")
