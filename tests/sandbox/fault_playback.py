@@ -47,7 +47,7 @@ LATER = {
     "external-dns-missing",
     "partition",
     "one-way",
-    *(fault.name for fault in FAULTS if fault.scope == "hop"),
+    *(fault.name for fault in FAULTS if fault.scope in {"hop", "ledger"}),
     "hung",
     "hung-couchdb",
     "late-rounds",

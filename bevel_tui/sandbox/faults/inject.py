@@ -37,6 +37,8 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
         world.active_faults.activate(text, fault.effect, target)
         heal = make_undo(world.active_faults.heal, text)
         return chain_healers([heal, await fault.script(world, servers, target)]) if fault.script else heal
+    if fault.scope == "ledger" and fault.script:
+        return await fault.script(world, target)
     if fault.scope == "link" and fnmatch.filter(world.sites, target):
         clients = {name: site.client for name, site in world.sites.items()}
         update_firewall = partial(set_firewall, clients, target, is_one_way=fault.name == "one-way")

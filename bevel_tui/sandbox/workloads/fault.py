@@ -8,8 +8,8 @@ from typing import Literal, NamedTuple
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 
 #: what a fault's target selects: pods and their objects, namespaces, clusters, or the clusters whose links to the others
-#: or whose path to the nodes is broken
-FaultScope = Literal["pod", "namespace", "cluster", "link", "hop"]
+#: or whose path to the nodes is broken, or the channels of a ledger
+FaultScope = Literal["pod", "namespace", "cluster", "link", "hop", "ledger"]
 #: injects a fault, and returns the function that removes it
 FaultScript = Callable[..., Awaitable[Callable[[], Awaitable[object]]]]
 
@@ -19,7 +19,8 @@ class Fault(NamedTuple):
 
     `code` is the root cause that diagnosis should report, and `target` is the default target. `effect` describes how
     the fault affects individual objects. `script` modifies the clusters. It receives the world, all API servers and the
-    target if the scope is ``pod``, and otherwise one site, its API server and the target.
+    target if the scope is ``pod``, the world and the target if it is ``ledger``, and otherwise one site, its API server
+    and the target.
     """
 
     name: str

@@ -2,12 +2,29 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from bevel_tui.sandbox.ledgers.fabric.blocks import COUCHDB_PORT
+from bevel_tui.sandbox.ledgers.fabric.outside_changes import change_when_deployed, mistype_batch_timeout, mistype_policy
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from bevel_tui.sandbox.workloads.fault import Fault, make_log_fault
 
 FAULTS: tuple[Fault, ...] = (
     Fault("hung-couchdb", "POD-HUNG", "a Fabric peer's CouchDB hangs", FaultEffect("answer", ports=(COUCHDB_PORT,))),
+    Fault(
+        "batch-timeout",
+        "LEDGER-SETTING",
+        "a Fabric channel's batch timeout is set to 500m",
+        scope="ledger",
+        script=partial(change_when_deployed, mistype_batch_timeout),
+    ),
+    Fault(
+        "policy-typo",
+        "LEDGER-SETTING",
+        "a chaincode's policy names an unknown MSP",
+        scope="ledger",
+        script=partial(change_when_deployed, mistype_policy),
+    ),
     make_log_fault(
         "ca-missing", "FAB-CA", "a Fabric Job has no CA certificate", "CA certs not found in Kubernetes secret"
     ),

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import fnmatch
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from typing import Any
 
+from bevel_tui.network.history import STAGE_KEY
 from bevel_tui.protobuf import encode
 from bevel_tui.sandbox.ledgers.fabric.config_messages import CONFIG
-from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import add_block, describe_call, make_creator, serialize_identity
-from bevel_tui.sandbox.workloads.shared_state import World
+from bevel_tui.sandbox.workloads.shared_state import Site, World
 
 
 def update_channel(
@@ -32,3 +34,42 @@ def commit_definition(world: World, channel: SimulatedChannel, name: str, **chan
     endorsers = [serialize_identity(msp, b"") for msp in channel.members]
     creator = make_creator(next(iter(channel.members)), b"")
     add_block(world, channel, describe_call(creator, "_lifecycle", "syscc", arguments, endorsers))
+
+
+def mistype_batch_timeout(world: World, channel: SimulatedChannel) -> None:
+    """Set the batch timeout to 500 minutes instead of 500 milliseconds."""
+    update_channel(world, channel, "Orderer/BatchTimeout", lambda changed: changed.batch.update(timeout="500m"))
+
+
+def mistype_policy(world: World, channel: SimulatedChannel) -> None:
+    """Commit a policy for each chaincode that has the wrong case in an MSP ID."""
+    for name in list(channel.committed):
+        commit_definition(world, channel, name, policy=f"OR('{next(iter(channel.members)).swapcase()}.peer')")
+
+
+async def change_when_deployed(
+    change: Callable[[World, SimulatedChannel], None], world: World, target: str
+) -> Callable[[], Awaitable[None]]:
+    """Change the channels that match `target` once a deployment is complete. Blocks remain when the fault is removed."""
+
+    is_pending = True
+
+    async def wait_and_change(site: Site) -> None:
+        nonlocal is_pending
+        await site.view.until(["ConfigMap"], lambda: _has_complete_record(site) or None)
+        for name, channel in world.ledger(Ledgers).channels.items():
+            if is_pending and fnmatch.fnmatch(name, target):
+                change(world, channel)
+        is_pending = False
+
+    async def heal() -> None:
+        nonlocal is_pending
+        is_pending = False
+
+    for site in world.sites.values():
+        site.background_tasks.start(wait_and_change(site))
+    return heal
+
+
+def _has_complete_record(site: Site) -> bool:
+    return any(config_map.data.get(STAGE_KEY) == "complete" for config_map in site.view.read_all("ConfigMap"))
