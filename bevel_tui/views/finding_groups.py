@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.rules.ledger_settings import LEDGER_CHANGED, LEDGER_SETTING
 from bevel_tui.diagnosis.rules.manual_changes import summarize_changes
 from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -102,7 +103,8 @@ def _count_kinds(findings: Iterable[Finding]) -> Counter[str]:
 
 def describe_harmless_changes(snapshot: Snapshot, diagnosis: Diagnosis) -> str:
     """Return a clause that summarizes the manual changes, or "" if one of them is already reported as a root cause."""
-    return "" if any(root.code == "CHANGED" for root in diagnosis.roots) else summarize_changes(snapshot)
+    is_reported = any(root.code in ("CHANGED", LEDGER_CHANGED, LEDGER_SETTING) for root in diagnosis.roots)
+    return "" if is_reported else summarize_changes(snapshot)
 
 
 def summarize_cause(group: Sequence[Finding]) -> str:

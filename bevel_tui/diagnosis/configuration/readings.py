@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bevel_tui.diagnosis.configuration.chain_configuration import describe_chain
 from bevel_tui.records.ledger_configuration import MEMBERS, BlockingSetting, LedgerConfiguration
 from bevel_tui.records.snapshot import Snapshot
 
@@ -14,6 +15,9 @@ def list_configurations(snapshot: Snapshot, network: str) -> list[LedgerConfigur
             place = (configuration.channel, configuration.contract)
             if place not in newest or _rank(configuration) > _rank(newest[place]):
                 newest[place] = configuration
+    chain = describe_chain(snapshot, network)
+    if chain is not None:
+        newest["", ""] = chain
     return [newest[place] for place in sorted(newest)]
 
 

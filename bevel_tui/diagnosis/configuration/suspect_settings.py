@@ -103,8 +103,10 @@ def _is_result(
     blocking: BlockingSetting, settings: Collection[SettingChange], configuration: LedgerConfiguration
 ) -> bool:
     """Return whether changed settings account for a blocking one. A policy also blocks if one of its parts changes."""
+    if any(one.field == blocking.field for one in settings):
+        return True
     known_fields = {one.field for change in configuration.changes for one in change.settings if one.stages}
     known_fields.update(one.change.field for one in configuration.differences)
     if blocking.field in known_fields:
-        return any(one.field == blocking.field for one in settings)
+        return False
     return any(blocking.stage in one.stages and _can_match(one.organization, blocking.organization) for one in settings)

@@ -25,7 +25,8 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 LEDGER_CHANGED = "LEDGER-CHANGED"
 LEDGER_SETTING = "LEDGER-SETTING"
-_UNDO = "Undo the change with the ledger's own tools."
+_MANUAL_PAGE = "docs/reference/ledger-configuration.md"
+_UNDO = f"Undo the change with the ledger's own tools ({_MANUAL_PAGE})."
 
 
 @snapshot_rule
@@ -70,7 +71,7 @@ def summarize_differences(snapshot: Snapshot, network: NetworkFacts | None = Non
         others = sum(len(one.differences) for one in suspects[1:])
         more = f", and {others} more ledger setting{'s' if others > 1 else ''}" if others else ""
         command = _choose_remedy(each, first).command
-        repair = f"; `{command.render()}` restores the preset's value" if command else ""
+        repair = f"; to restore it, {f'run `{command.render()}`' if command else f'see {_MANUAL_PAGE}'}"
         details = ", ".join(filter(None, (values, origin)))
         return f"{name_place(first.channels, first.contract)} ({details}{repair}){more}"
     return ""

@@ -54,12 +54,18 @@ def find_commit(block: bytes, chaincode: str, sequence: int) -> BlockOrigin | No
         return None
     metadata = read_fields(read_bytes(block, 3)).get(1, [])
     codes = metadata[2] if len(metadata) > 2 else b""
-    for envelope, code in zip(read_fields(read_bytes(block, 2)).get(1, ()), codes, strict=False):
+    for index, envelope in enumerate(read_fields(read_bytes(block, 2)).get(1, ())):
+        is_invalid = any(codes[index : index + 1])  # only a peer's copy of a block has the codes
         payload = read_bytes(envelope, 1)
         action = read_bytes(payload, 2, 1, 2)
         specification = read_bytes(action, 1, 1, 1)
         arguments = read_fields(read_bytes(specification, 3)).get(1, [])
-        if code or read_text(specification, 2, 2) != "_lifecycle" or len(arguments) != 2 or arguments[0] != _COMMIT:
+        if (
+            is_invalid
+            or read_text(specification, 2, 2) != "_lifecycle"
+            or len(arguments) != 2
+            or arguments[0] != _COMMIT
+        ):
             continue
         if (read_text(arguments[1], 2), read_number(arguments[1], 1)) == (chaincode, sequence):
             endorsements = read_fields(read_bytes(action, 2)).get(2, ())

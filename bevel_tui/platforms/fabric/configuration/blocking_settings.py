@@ -29,7 +29,7 @@ _CLIENT_POLICIES: tuple[tuple[str, str, AffectedStage, str], ...] = (
     ("", "/Channel/Writers", "submit", "the orderers reject the transactions"),
     ("gateway/CommitStatus", "Readers", "deliver", "the peers refuse to confirm the commits"),
 )
-_CORRECT = f"Correct the setting with a channel update ({MANUAL_PAGE}#undo-a-change)."
+CORRECT = f"Correct the setting with a channel update ({MANUAL_PAGE}#undo-a-change)."
 _PERMANENT = f"Fabric applies this setting to channel updates too, so it may be permanent ({MANUAL_PAGE}#changes-that-cannot-be-undone)."
 
 
@@ -45,7 +45,7 @@ def list_channel_blockers(network: Network, channel: str, config: ChannelConfig)
 def _check_ordering(network: Network, channel: str, values: Mapping[str, str]) -> Iterator[BlockingSetting]:
     if values.get(fields.CONSENSUS_STATE) == "maintenance":
         reason = "The channel is in maintenance mode, so the orderers reject all transactions"
-        yield BlockingSetting(fields.CONSENSUS_STATE, "submit", reason, advice=_CORRECT)
+        yield BlockingSetting(fields.CONSENSUS_STATE, "submit", reason, advice=CORRECT)
     limit = values.get(fields.ABSOLUTE_BYTES)
     if limit and parse_quantity(limit) < _SMALLEST_TRANSACTION:
         reason = f"The orderers reject transactions above {limit}, and every transaction is larger"
@@ -84,11 +84,11 @@ def _check_client_policies(network: Network, config: ChannelConfig) -> Iterator[
                 refused.append(organization.name)
         field = acl.field if acl else _name_field(path)
         if refused and len(refused) == len(clients):
-            yield BlockingSetting(field, stage, f"No client satisfies policy {path}, so {consequence}", advice=_CORRECT)
+            yield BlockingSetting(field, stage, f"No client satisfies policy {path}, so {consequence}", advice=CORRECT)
             continue
         for name in refused:
             reason = f"The clients of {name} do not satisfy policy {path}, so {consequence}"
-            yield BlockingSetting(field, stage, reason, name, _CORRECT)
+            yield BlockingSetting(field, stage, reason, name, CORRECT)
 
 
 def _check_block_policies(config: ChannelConfig) -> Iterator[BlockingSetting]:
@@ -110,7 +110,7 @@ def _check_block_policies(config: ChannelConfig) -> Iterator[BlockingSetting]:
         and not any(_is_met(config, path, [msp], ("member", "peer")) for msp in members)
     ):
         reason = f"No peer satisfies policy {path}, so the orderers deliver no blocks"
-        yield BlockingSetting(_name_field(path), "deliver", reason, advice=_CORRECT)
+        yield BlockingSetting(_name_field(path), "deliver", reason, advice=CORRECT)
 
 
 def list_definition_blockers(settings: Mapping[str, ChannelSetting], config: ChannelConfig) -> list[BlockingSetting]:
@@ -126,7 +126,7 @@ def list_definition_blockers(settings: Mapping[str, ChannelSetting], config: Cha
     if strangers:
         reason += f", because no member has the MSP ID {join_names(strangers, 'or', most=3)}"
     advice = "Correct the chaincode's `endorsement` in the preset, increase its `sequence`, and deploy."
-    return [BlockingSetting("policy", "endorse", reason, advice=_CORRECT if is_reference else advice)]
+    return [BlockingSetting("policy", "endorse", reason, advice=CORRECT if is_reference else advice)]
 
 
 def _resolve_path(reference: str) -> str:

@@ -8,7 +8,11 @@ from itertools import pairwise
 
 from bevel_tui.platforms.fabric.configuration import channel_settings as fields
 from bevel_tui.platforms.fabric.configuration.block_contents import BlockOrigin, ConfigBlock
-from bevel_tui.platforms.fabric.configuration.blocking_settings import list_channel_blockers, list_definition_blockers
+from bevel_tui.platforms.fabric.configuration.blocking_settings import (
+    CORRECT,
+    list_channel_blockers,
+    list_definition_blockers,
+)
 from bevel_tui.platforms.fabric.configuration.channel_settings import ChannelConfig, decode_config, split_items
 from bevel_tui.platforms.fabric.configuration.definition_settings import list_definition_settings, list_preset_settings
 from bevel_tui.platforms.fabric.configuration.preset_differences import (
@@ -42,6 +46,12 @@ _BATCH_FIELDS = {
     fields.MAX_MESSAGES: "max_messages",
     fields.PREFERRED_BYTES: "preferred_kib",
 }
+_OVERRIDE_SECTION = f"{MANUAL_PAGE}#reconnect-peers-that-know-no-orderer"
+_OVERRIDE = f"Give the peers an address override in the preset, and deploy ({_OVERRIDE_SECTION})."
+_OVERRIDE_AND_DEPLOY = (
+    "Give the peers an address override in the preset, and deploy. The deployment restores the endpoints, and the "
+    f"override lets the peers receive that update ({_OVERRIDE_SECTION})."
+)
 
 
 def evaluate_channel(
@@ -65,15 +75,40 @@ def evaluate_channel(
         if settings:
             changes.append(_make_change(settings, blocks[index].origin, owners, advice))
     blocking = (*list_channel_blockers(network, channel, current), *_list_lost_parts(differences, changes, values))
+    blocking = tuple(_name_earlier_block(one, changes) for one in blocking)
+    records = [one.difference for one in differences]
+    if any(map(_is_about_endpoints, blocking)):  # a deployment alone is not enough
+        records = [
+            replace(one, advice=one.advice or _OVERRIDE_AND_DEPLOY) if _is_about_endpoints(one.change) else one
+            for one in records
+        ]
     configuration = LedgerConfiguration(
         channel,
         sequence=current.sequence,
         settings=tuple(setting.to_record() for setting in current.settings.values()),
         changes=tuple(changes),
         blocking=blocking,
-        differences=tuple(one.difference for one in differences),
+        differences=tuple(records),
     )
     return configuration, current
+
+
+def evaluate_undelivered(
+    network: Network, channel: str, blocks: Sequence[ConfigBlock], newest_of_peers: int
+) -> LedgerConfiguration:
+    """Return the record of a configuration that the peers have not received. Their own endpoints may keep them from it."""
+    configuration, _ = evaluate_channel(network, channel, blocks)
+    delivered = [block for block in blocks if block.origin.number <= newest_of_peers]
+    if not delivered or any(map(_is_about_endpoints, configuration.blocking)):
+        return configuration
+    outdated, _ = evaluate_channel(network, channel, delivered)
+    reason = "The peers still have orderer endpoints that lead to no orderer, so they cannot receive the correction"
+    stuck = [replace(one, reason=reason, advice=_OVERRIDE) for one in outdated.blocking if _is_about_endpoints(one)]
+    return replace(configuration, blocking=(*configuration.blocking, *stuck))
+
+
+def _is_about_endpoints(setting: BlockingSetting | SettingChange) -> bool:
+    return setting.field.endswith("/Endpoints")
 
 
 def _list_intended_fields(network: Network, channel: str, values: Mapping[str, str]) -> set[str]:
@@ -109,6 +144,13 @@ def _advise_undo(channel: str, settings: Sequence[SettingChange], previous_block
         names = " and ".join(f"`batch.{_BATCH_FIELDS[setting.field]}`" for setting in harmful)
         return f"Set {names} for channel {channel} in the preset, and deploy."
     return f"Submit a channel update that restores the values of block {previous_block} ({MANUAL_PAGE}#undo-a-change)."
+
+
+def _name_earlier_block(blocking: BlockingSetting, changes: Sequence[LedgerChange]) -> BlockingSetting:
+    """Replace the general advice with that of the newest change that can have caused a blocking setting."""
+    causes = (change for change in changes if any(blocking.stage in setting.stages for setting in change.settings))
+    advice = next((change.advice for change in causes), blocking.advice)
+    return replace(blocking, advice=advice) if blocking.advice == CORRECT else blocking
 
 
 def _make_change(

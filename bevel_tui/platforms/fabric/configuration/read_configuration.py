@@ -24,6 +24,7 @@ from bevel_tui.platforms.fabric.configuration.channel_settings import ChannelCon
 from bevel_tui.platforms.fabric.configuration.evaluate_configuration import (
     evaluate_channel,
     evaluate_definition,
+    evaluate_undelivered,
     list_definition_differences,
 )
 from bevel_tui.platforms.fabric.definitions.committed import list_places
@@ -121,7 +122,7 @@ async def _read_from_orderer(
             block = await fetch_block(newest)
             current = read_config_block(block) or _require_config(await fetch_block(read_last_config(block)))
             blocks = await _read_history(current, fetch_block, session.read_time())
-            return [evaluate_channel(session.network, channel, blocks)[0]]
+            return [evaluate_undelivered(session.network, channel, blocks, newest_of_peers)]
     return []
 
 
