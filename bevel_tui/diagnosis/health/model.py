@@ -49,8 +49,16 @@ NodeCode = Literal[
     # There is no evidence either way.
     "not-installed", "unseen", "unasked", "starting", "no-leader",
 ]  # fmt: skip
-#: links that, when broken, keep a running node from counting towards a service's quorum
-DISABLING = frozenset[Link]({"certificate", "chaincode", "channel", "vote", "peers", "ahead", "fork"})
+#: the links that keep a running node from taking part, and the code that each gives it
+DISABLING: dict[Link, NodeCode] = {
+    "certificate": "certificate",
+    "chaincode": "no-chaincode",
+    "channel": "no-channel",
+    "vote": "no-vote",
+    "peers": "cut-off",
+    "ahead": "ahead",
+    "fork": "fork",
+}
 VOTER_ROLES = ledger_forks.VOTER_ROLES
 #: describes a node that responds on a forwarded port but not through its gateway
 UNREACHED_POD = "is responding, but its gateway cannot connect to it"

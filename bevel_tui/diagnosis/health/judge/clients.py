@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
-from bevel_tui.diagnosis.health.judge.endorsement import EndorsementJudge
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.judge.members import Members, describe_unqueried
 from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, describe_failures, rank_availability
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.platforms.common.quorums import Service
 
 #: the request steps that complete the submission of a transaction
 _SUBMISSION_STEPS = frozenset({"ordering", "pool"})
@@ -31,16 +31,24 @@ def list_entry_nodes(evidence: Evidence) -> dict[str, list[NodeState]]:
     return entries
 
 
-def judge_clients(members: Members, quorums: Sequence[QuorumCount], entries: Sequence[NodeState]) -> Availability:
+def judge_clients(
+    members: Members,
+    quorums: Sequence[QuorumCount],
+    senders: Mapping[str, Mapping[str, Availability]],
+    entries: Sequence[NodeState],
+) -> Availability:
     """Return the worst availability on the path through an organization's `entries`.
 
-    In a tie, the link that is closest to the ledger wins.
+    `senders` has each endorsement service's answers by organization. In a tie, the link that is closest to the
+    ledger wins.
     """
     evidence = members.evidence
     verdicts: list[Availability] = []
     for count in quorums:
-        if count.answer != "no":
-            verdicts.append(_judge_access(members, count, entries[0]))
+        if count.answer != "no" and count.service.kind == "endorsement":
+            verdicts.append(senders[count.service.name].get(entries[0].node.organization, YES))
+        elif count.answer != "no":
+            verdicts.append(_judge_path_to_voters(members, count.service, entries[0]))
         verdicts.append(Availability(count.answer, count.reason, count.failed_nodes))
     verdicts += _list_obstacles(evidence, entries)
     verdicts += _list_failing_requests(evidence, entries)
@@ -48,11 +56,7 @@ def judge_clients(members: Members, quorums: Sequence[QuorumCount], entries: Seq
     return min(*verdicts, YES, key=rank_availability)
 
 
-def _judge_access(members: Members, count: QuorumCount, entry: NodeState) -> Availability:
-    """Judge whether an organization can use a service that works, or might."""
-    service = count.service
-    if service.kind == "endorsement":
-        return EndorsementJudge(members, service).judge_sender(entry.node.organization, entry.cluster)
+def _judge_path_to_voters(members: Members, service: Service, entry: NodeState) -> Availability:
     # Clients only reach a channel's voters through their peers, so that is judged with the channel's contracts.
     if service.channel or not any(entry.cluster in cut for cut in members.evidence.cuts):
         return YES

@@ -58,7 +58,7 @@ class ConsensusJudge:
             reason=verdict.reason,
             failed_nodes=verdict.failed_nodes,
             may_work_elsewhere=verdict.answer == "no" and self._may_work_elsewhere(),
-            height=self._height,
+            height=self._height or (self._previous.height if self._previous else None),
             stalled_since=self._find_stall_start(verdict),
         )
 
@@ -181,9 +181,7 @@ class ConsensusJudge:
 
     def _find_stall_start(self, verdict: Availability) -> float | None:
         """Return since when the service has been seen without a leader or a quorum. Only a "yes" ends that."""
-        if verdict.answer == "yes" and (self._is_ordering() or not self._reports):
-            return None
-        if self._previous and self._previous.stalled_since is not None:
+        if verdict.answer != "yes" and self._previous and self._previous.stalled_since is not None:
             return self._previous.stalled_since
         is_leaderless = bool(self._reports) and not self._evidence.block_period and not self._is_ordering()
         return self._find_reading_time() if verdict.answer == "no" or is_leaderless else None

@@ -40,17 +40,18 @@ class EndorsementJudge:
         peers |= {one.node: one for one in members.list_states(service) if one.node in possible}
         #: the peers on the channel that might be working
         self._peers = [state for state in peers.values() if state.node.role == "peer"]
-        organizations = {peer.node.organization for peer in self._peers}
-        self._plans = {name: read_plan(self._evidence.nodes, service, name) for name in organizations}
+        clusters = {peer.node.organization: peer.cluster for peer in self._peers}
+        self._plans = {name: read_plan(self._evidence.nodes, service, name) for name in clusters}
+        #: the answer for each organization that has such a peer
+        self.senders = {name: self._judge_sender(name, cluster) for name, cluster in clusters.items()}
 
     def count_quorum(self) -> QuorumCount:
         """Return whether the service works for at least one organization, with the nodes on the strongest side."""
         service = self._service
         verdict = self._judge()
         members = self._members
-        sides = (
-            members.list_reachable(members.list_possible(service), s.cluster) for s in members.list_states(service)
-        )
+        candidates = members.list_possible(service)
+        sides = (members.list_reachable(candidates, state.cluster) for state in members.list_states(service))
         possible = max(sides, key=service.quorum.count_met, default=set())
         working = members.list_working(service) & possible
         return QuorumCount(
@@ -64,11 +65,9 @@ class EndorsementJudge:
 
     def _judge(self) -> Availability:
         service = self._service
-        senders = {state.node.organization: state.cluster for state in self._peers}
-        verdicts = {name: self.judge_sender(name, cluster) for name, cluster in senders.items()}
-        if any(verdicts[name].answer == "yes" and plan.answer == "yes" for name, plan in self._plans.items()):
+        if any(self.senders[name].answer == "yes" and plan.answer == "yes" for name, plan in self._plans.items()):
             return YES
-        best = max(verdicts.values(), key=rank_availability, default=None)
+        best = max(self.senders.values(), key=rank_availability, default=None)
         possible = self._members.list_possible(service)
         has_quorum = service.quorum.is_met(possible)
         needs_partners = not has_quorum or (service.needs_partners and (best is None or best.answer != "no"))
@@ -82,11 +81,8 @@ class EndorsementJudge:
             return Availability("unknown", next(iter(suspected.values())))
         return best or Availability("unknown", f"channel {service.channel} has no peers")
 
-    def judge_sender(self, organization: str, cluster: str) -> Availability:
-        """Judge the service for one organization. The answer is "yes" if the organization does not use it."""
-        plan = self._plans.get(organization)
-        if plan is None:
-            return YES
+    def _judge_sender(self, organization: str, cluster: str) -> Availability:
+        plan = self._plans[organization]
         service = self._choose_policy(plan.quorum)
         reachable = self._members.list_reachable(self._members.list_possible(service), cluster)
         has_cuts = any(cluster in cut for cut in self._evidence.cuts)

@@ -22,16 +22,19 @@ def judge_ledger(evidence: Evidence, previous: Verdict | None = None) -> Verdict
     """
     members = Members(evidence)
     quorums = []
+    senders = {}
     for service in members.services:
         if service.kind == "consensus":
             earlier = previous.find_consensus(service.channel) if previous else None
             quorums.append(ConsensusJudge(members, service, earlier).count_quorum())
         elif service.kind == "endorsement" and _is_installed(members, service):
-            quorums.append(EndorsementJudge(members, service).count_quorum())
+            judge = EndorsementJudge(members, service)
+            quorums.append(judge.count_quorum())
+            senders[service.name] = judge.senders
     nodes = {}
     for node, state in members.states.items():
         nodes[node] = (*_judge_place_in_quorums(members, quorums, state), *members.findings[node])
-    clients = {name: judge_clients(members, quorums, own) for name, own in list_entry_nodes(evidence).items()}
+    clients = {name: judge_clients(members, quorums, senders, own) for name, own in list_entry_nodes(evidence).items()}
     if clients and all(client.answer == "no" for client in clients.values()):
         quorums = [_discount_unreachable(evidence, count) for count in quorums]
     return Verdict(nodes, tuple(quorums), clients)

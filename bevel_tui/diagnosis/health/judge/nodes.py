@@ -9,21 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
-from bevel_tui.diagnosis.health.model import BrokenLink, Link, NodeCode, Participation, describe_failures
+from bevel_tui.diagnosis.health.model import DISABLING, BrokenLink, Link, NodeCode, Participation, describe_failures
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.records.snapshot import LedgerMetrics
 
-#: the links that keep a running node from taking part
-_DISABLING_CODES: dict[Link, NodeCode] = {
-    "certificate": "certificate",
-    "chaincode": "no-chaincode",
-    "channel": "no-channel",
-    "vote": "no-vote",
-    "peers": "cut-off",
-    "ahead": "ahead",
-    "fork": "fork",
-}
 #: The links that hinder a node's own clients. The node still votes and endorses over its open connections.
 _HINDERING_CODES: dict[Link, NodeCode] = {"requests": "requests-fail", "blocks": "behind", "download": "syncing"}
 
@@ -58,9 +48,9 @@ def _judge_unconfirmed_node(state: NodeState) -> Participation:
 
 
 def _judge_link(link: BrokenLink) -> Participation:
-    if link.link in _DISABLING_CODES:
+    if link.link in DISABLING:
         answer = "unknown" if link.is_unconfirmed else "no"
-        return Participation(answer, _DISABLING_CODES[link.link], link.reason, link.channels, link.contract)
+        return Participation(answer, DISABLING[link.link], link.reason, link.channels, link.contract)
     return Participation("yes", _HINDERING_CODES.get(link.link, "unreachable"), link.reason)
 
 
