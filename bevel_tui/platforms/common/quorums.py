@@ -71,9 +71,6 @@ class Service:
     - ``endorsement``: organizations sign calls to `contract`, or to any contract with the default policy.
     - ``access``: an organization's applications have a node to connect to. The quorum contains only nodes.
 
-    `unknown_voters` are additional voters that the ledger lists. Their state is unknown, and `quorum` assumes that they
-    are working.
-
     `partners` are outside organizations that can endorse, and `with_partners` is the quorum if they do. Their state is
     unknown, so `quorum` only relies on them if the service cannot work without them (`needs_partners`).
     """
@@ -83,7 +80,6 @@ class Service:
     quorum: NodeQuorum
     channel: str = ""
     contract: str = ""
-    unknown_voters: tuple[str, ...] = ()
     partners: tuple[str, ...] = ()
     with_partners: NodeQuorum | None = None
 
