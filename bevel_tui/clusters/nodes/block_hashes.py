@@ -7,28 +7,33 @@ nodes differ, they are asked for earlier blocks in a few more rounds, until the 
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator, Mapping, Sequence
-from contextlib import AbstractAsyncContextManager, suppress
-from dataclasses import dataclass, replace
+import asyncio
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from contextlib import asynccontextmanager, nullcontext, suppress
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
-from bevel_tui.clusters.ca_certificates import read_node_identity
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.forwarded_target import forward_target
+from bevel_tui.clusters.nodes.node_sessions import (
+    ForwardedSession,
+    SharedResources,
+    measure_clock_offsets,
+    share_resources,
+)
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.network.ledger_forks import ChannelHashes, list_next_queries
 from bevel_tui.platforms.common.module_protocols import HashReader
+from bevel_tui.platforms.common.node_questions import NodeSession, NotAskedError
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.ledger_facts import HASH_DIGITS
-from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.network import Network
-from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.tasks import gather_all
 
 #: A node that fails in one of these ways is left out of the comparison.
-_FAILURES = (ApiError, ProbeError, OSError, KeyError, ValueError)
+_FAILURES = (NotAskedError, ProbeError, OSError, KeyError, ValueError)
 #: a node, a channel and a block number
 _BlockQuery = tuple[LedgerNode, str, int]
 
@@ -38,11 +43,12 @@ async def add_block_hashes(
     network: NetworkFacts,
     clients: Mapping[str, ClusterClient],
     figures: Sequence[LedgerMetrics],
-    silent: Container[tuple[str, str]] = (),
+    answers: Sequence[ProcessQueryResult] = (),
+    resources: SharedResources | None = None,
 ) -> tuple[LedgerMetrics, ...]:
     """Return `figures` with the hashes of final blocks. If a platform has no metrics, the heights are read too.
 
-    `silent` has the (organization, release) of nodes that would only cost another timeout.
+    `answers` are this round's, and `resources` has its open connections.
     """
     shape = read_shape(network.document)
     reader = platform(shape.network.platform.type).hash_reader() if shape else None
@@ -50,10 +56,14 @@ async def add_block_hashes(
         return tuple(figures)
     running = [state for state in list_node_states(snapshot, network) if state.pod and state.cluster in clients]
     states = [state for state in running if state.node.role in reader.PORTS]
+    # these would only cost another timeout
+    silent = {(one.organization, one.node) for one in answers if one.state == "silent" and not one.partner}
+    silent |= {(one.organization, one.node) for one in answers if one.is_unreachable}
     states = [state for state in states if (state.node.organization, state.node.release) not in silent]
     if len(states) < 2:
         return tuple(figures)
-    querier = HashQuerier(shape.network, reader, clients)
+    known = {(one.organization, one.node): one.activity.hashes for one in answers if one.activity}
+    querier = HashQuerier(shape.network, reader, clients, resources, measure_clock_offsets(snapshot), known)
     if shape.metrics is None:
         figures = list(filter(None, await gather_all(map(querier.read_height, states))))
     hashes = await querier.compare_blocks(states, figures)
@@ -88,18 +98,25 @@ class NodePod(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class HashQuerier:
-    """Queries nodes through port forwards. `clients` is keyed by cluster."""
+    """Queries nodes through port forwards.
+
+    `clients` and `clock_offsets` are keyed by cluster. `known` has the hashes that need no query, by (organization,
+    release) and block number. Without `resources`, each query opens its own connection.
+    """
 
     network: Network
     reader: HashReader
     clients: Mapping[str, ClusterClient]
+    resources: SharedResources | None = None
+    clock_offsets: Mapping[str, float] = field(default_factory=dict)
+    known: Mapping[tuple[str, str], Mapping[int, str]] = field(default_factory=dict)
 
     async def read_height(self, state: NodeState) -> LedgerMetrics | None:
         """Return a node's height, or None if it does not respond."""
         node = state.node
         with suppress(*_FAILURES):
-            async with self._forward_port(state) as target:
-                height = await self.reader.read_height(target)
+            async with self._open_session(state) as session:
+                height = await self.reader.read_height(session)
             return LedgerMetrics(state.cluster, node.organization, node.release, height, network=self.network.name)
         return None
 
@@ -134,22 +151,20 @@ class HashQuerier:
         self, state: NodeState | NodePod, blocks: Sequence[tuple[str, int]]
     ) -> dict[tuple[str, int], str]:
         """Return the hashes of the (channel, number) pairs that the node delivers."""
-        if not blocks:
-            return {}
+        known = self.known.get((state.node.organization, state.node.release), {})
+        if all(number in known for _, number in blocks):
+            return {(channel, number): known[number].removeprefix("0x") for channel, number in blocks}
         with suppress(*_FAILURES):
-            async with self._forward_port(state) as target:
-                return await self.reader.read_hashes(
-                    self.network, state.node, await self._read_secret(state), target, blocks
-                )
+            async with self._open_session(state) as session:
+                return await self.reader.read_hashes(session, blocks)
         return {}
 
-    async def _read_secret(self, state: NodeState | NodePod) -> dict[str, bytes]:
-        if self.reader.IDENTITY is None:
-            return {}
-        return await read_node_identity(self.clients[state.cluster], state.node, self.reader.IDENTITY)
-
-    def _forward_port(self, state: NodeState | NodePod) -> AbstractAsyncContextManager[Target]:
-        port = self.reader.PORTS[state.node.role]
-        return forward_target(
-            self.clients[state.cluster], state.node.namespace, state.pod, port, self.network.probe.timeout
-        )
+    @asynccontextmanager
+    async def _open_session(self, state: NodeState | NodePod) -> AsyncIterator[NodeSession]:
+        client = self.clients[state.cluster]
+        offset = self.clock_offsets.get(state.cluster, 0.0)
+        async with (
+            nullcontext(self.resources) if self.resources else share_resources() as resources,
+            asyncio.timeout(2 * self.network.probe.timeout),
+        ):
+            yield ForwardedSession(self.network, state.node, state.pod, client, resources, clock_offset=offset)

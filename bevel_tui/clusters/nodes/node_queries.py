@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import asyncio
 import time
+from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import dataclass, field, replace
@@ -21,15 +22,21 @@ from typing import NamedTuple
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.block_hashes import add_block_hashes
-from bevel_tui.clusters.nodes.node_sessions import ForwardedSession, SharedResources, ask_questions, share_resources
+from bevel_tui.clusters.nodes.node_sessions import (
+    ForwardedSession,
+    SharedResources,
+    ask_questions,
+    measure_clock_offsets,
+    share_resources,
+)
+from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
 from bevel_tui.diagnosis.health.request_errors import SUSPECT_ERROR_COUNT, has_recent_success, is_frequent
-from bevel_tui.diagnosis.relations.clocks import read_cluster_time
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
 from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, NotAskedError
-from bevel_tui.reachability.channel_health import STUCK, evaluate_channels
+from bevel_tui.reachability.channel_health import STUCK, ChannelHealth, evaluate_channels
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
@@ -162,25 +169,26 @@ async def query_nodes(
     querier = _NodeQuerier.create(network, clients, earlier)
     if querier is None:
         return NodeAnswers((), await add_block_hashes(snapshot, network, clients, ())) if relays else earlier
-    querier.read_clocks(snapshot)
+    querier.clock_offsets = measure_clock_offsets(snapshot)
+    querier.all_states = list_node_states(snapshot, network)
     states = querier.list_states(snapshot)
     starts = {_identify_start(state) for state in states}
     kept = [] if relays else [one for one in earlier.answers if _identify_answer(one) in starts]
     reused = [one for one in kept if one.partner]
     known_starts = set(map(_identify_answer, kept))
     relaying = [state for state in states if _identify_start(state) not in known_starts]
-    # Retry once, so that a brief slowdown does not hide a hung process.
-    for _ in range(2):
-        async with share_resources() as resources:
+    async with AsyncExitStack() as stack:
+        # Retry once, so that a brief slowdown does not hide a hung process.
+        for _ in range(2):
+            resources = await stack.enter_async_context(share_resources())
             answers, slow = await _query_all(querier, resources, states, relaying)
-        adjusted = [_discount_timeout(answer, slow) for answer in answers]
-        if adjusted == answers:
-            break
-    await querier.poll_voters_behind(states)
-    silent = {(one.organization, one.node) for one in answers if one.state == "silent" and not one.partner}
-    figures = tuple(chain(*querier.figures.values()))
-    if relays:
-        figures = await add_block_hashes(snapshot, network, clients, figures, silent)
+            adjusted = [_discount_timeout(answer, slow) for answer in answers]
+            if adjusted == answers:
+                break
+        await querier.poll_voters_behind(states)
+        figures = tuple(chain(*querier.figures.values()))
+        if relays:
+            figures = await add_block_hashes(snapshot, network, clients, figures, answers, resources)
     return NodeAnswers((*reused, *adjusted), figures)
 
 
@@ -210,7 +218,9 @@ async def recount_requests(
     requests arrive, or the pending ones are overdue.
     """
     suspects = [counts for answer in nodes.answers for counts in answer.requests if _has_failed_or_pending(counts)]
-    if not suspects:
+    trials = [trial for answer in nodes.answers for trial in answer.trials if trial.contract or trial.refusals]
+    # if the nodes refuse even our own requests, those of other clients can add nothing
+    if not suspects or (trials and all(trial.refusals > 1 and not trial.collection for trial in trials)):
         return nodes
     querier = _NodeQuerier.create(network, clients, nodes)
     if querier is None:
@@ -219,7 +229,7 @@ async def recount_requests(
     answers = (
         replace(one, requests=querier.requests[_identify_answer(one)]) if one.requests else one for one in nodes.answers
     )
-    return nodes._replace(answers=tuple(answers))
+    return nodes._replace(answers=tuple(map(_drop_pool_counts, answers)))
 
 
 async def query_contracts(
@@ -308,10 +318,14 @@ async def _query_all(
             await asyncio.wait(tasks, timeout=1.0)
         querier.has_figures.set()
         if polls:
-            await querier.poll_stalled_nodes(states)
+            await gather_or_stop(querier.poll_stalled_nodes(states), querier.poll_leaderless_voters(states))
         replies = await gather_or_stop(*tasks)
+        # a node that is hung or out of reach would only let its questions time out too
+        failed = {state.node for (state, _), reply in zip(queries, replies, strict=True) if _is_lost(reply)}
+        reports = {}
+        for node, task in zip(sessions, asking, strict=True):
+            reports[node] = NodeReport() if node in failed and not task.done() else await task
         relayed = await gather_or_stop(*relays)
-        reports = dict(zip(sessions, await gather_or_stop(*asking), strict=True))
     answers = list(chain(*relayed))
     slow_clusters = set()
     for (state, program), reply in zip(queries, replies, strict=True):
@@ -319,6 +333,17 @@ async def _query_all(
         if reply.seconds > querier.seconds / 2:
             slow_clusters.add(state.cluster)
     return answers, {state.node.organization: state.cluster for state in states if state.cluster in slow_clusters}
+
+
+def _is_lost(reply: ProcessResponse) -> bool:
+    return reply.state == "silent" or reply.is_unreachable
+
+
+def _drop_pool_counts(answer: ProcessQueryResult) -> ProcessQueryResult:
+    """Remove the counters that only guess whether transactions wait, if the node has listed its pool."""
+    if answer.activity is None or answer.activity.pool is None:
+        return answer
+    return replace(answer, requests=tuple(counts for counts in answer.requests if counts.step != "block"))
 
 
 def _identify_start(state: NodeState) -> _Start:
@@ -383,7 +408,18 @@ def _discount_timeout(answer: ProcessQueryResult, slow: Mapping[str, str]) -> Pr
 def _list_lagging(states: Sequence[NodeState]) -> list[NodeState]:
     channels = evaluate_channels(chain.from_iterable(state.figures for state in states)).values()
     behind = {peer for channel in channels for peer in channel.peers if channel.count_missing_blocks(peer)}
+    behind = {peer for peer in behind if peer.peers is not None}  # without gossip, a peer has not loaded its channel
     return [state for state in states if behind.intersection(state.figures) and state.settled <= time.time()]
+
+
+def _needs_election_time(channel: ChannelHealth, down_count: int) -> bool:
+    """Return whether a channel has no leader, while voters that we cannot see may still be electing one."""
+    if not channel.voters or any(voter.has_leader or voter.since >= ELECTION_SECONDS for voter in channel.voters):
+        return False
+    total = max(voter.voters or 0 for voter in channel.voters)
+    if 2 * (total - down_count) <= total or any(peer.peers == 0 for peer in channel.peers):
+        return False
+    return len(channel.voters) + down_count < total
 
 
 def _add_durations(figures: LedgerMetrics, earlier: LedgerMetrics | None) -> LedgerMetrics:
@@ -416,6 +452,10 @@ class _NodeQuerier:
     figures: dict[str, tuple[LedgerMetrics, ...]] = field(default_factory=dict)
     #: how many seconds each cluster's clock is ahead of this machine's
     clock_offsets: dict[str, float] = field(default_factory=dict)
+    #: including the nodes that cannot be queried
+    all_states: Sequence[NodeState] = ()
+    #: the IDs of the nodes with a process that has timed out
+    hung: set[str] = field(default_factory=set)
     _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS))
 
     @classmethod
@@ -446,9 +486,6 @@ class _NodeQuerier:
             self.preset, state.node, state.pod, client, resources, earlier, self._await_figures, offset
         )
 
-    def read_clocks(self, snapshot: Snapshot) -> None:
-        self.clock_offsets = {one.cluster: read_cluster_time(one) - time.time() for one in snapshot.clusters}
-
     async def _await_figures(self) -> list[LedgerMetrics]:
         await self.has_figures.wait()
         return list(chain(*self.figures.values()))
@@ -461,6 +498,8 @@ class _NodeQuerier:
             asked = time.time()
             client = self.clients[state.cluster]
             reply = await query_process(client, state.node.namespace, state.pod, program, self.seconds)
+        if reply.state == "silent":
+            self.hung.add(state.node.id)
         if reply.page and program.port == self.metrics.port:
             self._store_page(state, reply.page, asked)
         return reply
@@ -476,13 +515,16 @@ class _NodeQuerier:
             if any(one.passed or _has_failed_or_pending(one) for one in own)
         }
         states = [state for state in states if _identify_start(state) in used]
+        steps = defaultdict(set, {start: {counts.step for counts in own} for start, own in self.requests.items()})
         asked = since
         deadline = since + min(self.metrics.choose_request_timeout(self.seconds), _MAX_SAMPLING_SECONDS)
         while asked <= deadline:
             await asyncio.sleep(asked + _SAMPLE_INTERVAL - time.time())
             asked = time.time()
             await gather_all(map(self.read_metrics, states))
-            all_counts = list(chain(*self.requests.values()))
+            all_counts = [
+                counts for start, own in self.requests.items() for counts in own if counts.step in steps[start]
+            ]
             if not any(_is_inconclusive(counts, all_counts, asked - since) for counts in all_counts):
                 return
 
@@ -510,7 +552,7 @@ class _NodeQuerier:
         if reply.state != "answers":
             return answer
         requests = self.requests[_identify_start(state)] if reply.page else ()
-        return replace(answer, has_metrics=bool(reply.page), requests=requests)
+        return _drop_pool_counts(replace(answer, has_metrics=bool(reply.page), requests=requests))
 
     async def query_partners(self, session: NodeSession, state: NodeState) -> list[ProcessQueryResult]:
         """Query the other organizations through a node. Return an empty list if the node does not relay requests."""
@@ -550,6 +592,20 @@ class _NodeQuerier:
         elif longest_wait is not None and longest_wait <= self.seconds:
             pools = list_suspect_pools(states)
             await gather_or_stop(*(self._poll(state, longest_wait, lambda one: one.waited) for state in pools))
+
+    async def poll_leaderless_voters(self, states: Sequence[NodeState]) -> None:
+        """Keep polling voters without a leader for as long as an election takes, if nothing else can settle that."""
+        voters = [state for state in states if any(one.voters for one in self.figures.get(state.node.id, ()))]
+        deadline = time.monotonic() + ELECTION_SECONDS + _POLL_INTERVAL
+        while time.monotonic() < deadline and self._may_be_electing():
+            await asyncio.sleep(_POLL_INTERVAL)
+            await gather_all(map(self.read_metrics, voters))
+
+    def _may_be_electing(self) -> bool:
+        orderers = [state for state in self.all_states if state.node.role == "orderer"]
+        down_count = sum(state.state == "down" or state.node.id in self.hung for state in orderers)
+        channels = evaluate_channels(chain(*self.figures.values())).values()
+        return any(_needs_election_time(channel, down_count) for channel in channels)
 
     async def poll_voters_behind(self, states: Sequence[NodeState]) -> None:
         """Read the voters again while they seem to be behind a peer, which may only have been read after them."""

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.diagnosis.relations.clocks import read_cluster_time
 from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, NotAskedError, Question
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.protocols.dialer import Dialer
@@ -19,7 +20,7 @@ from bevel_tui.reachability.protocols.grpc_call import GrpcError
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.snapshot import LedgerMetrics
+from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all, gather_or_stop, stop_tasks
 
@@ -27,6 +28,14 @@ _Shared = TypeVar("_Shared")
 #: With more lines than a log can have, the limit in bytes selects its beginning.
 _ALL_LINES = 10**9
 _STARTUP_LOG_BYTES = 256 << 10
+_NO_REPORT = NodeReport()
+#: how many request timeouts a question may take in total, however many requests it makes
+_QUESTION_TIMEOUTS = 2
+
+
+def measure_clock_offsets(snapshot: Snapshot) -> dict[str, float]:
+    """Return how many seconds each cluster's clock is ahead of this machine's."""
+    return {cluster.cluster: read_cluster_time(cluster) - time.time() for cluster in snapshot.clusters}
 
 
 class SharedResources:
@@ -72,8 +81,8 @@ class ForwardedSession:
     pod: str
     client: ClusterClient
     resources: SharedResources
-    earlier: NodeReport
-    read_round_figures: Callable[[], Awaitable[Sequence[LedgerMetrics]]]
+    earlier: NodeReport = _NO_REPORT
+    read_round_figures: Callable[[], Awaitable[Sequence[LedgerMetrics]]] | None = None
     #: how many seconds the cluster's clock is ahead of this machine's
     clock_offset: float = 0.0
 
@@ -101,7 +110,7 @@ class ForwardedSession:
 
     async def read_figures(self) -> Sequence[LedgerMetrics]:
         """Return this round's metrics of all nodes."""
-        return await self.read_round_figures()
+        return await self.read_round_figures() if self.read_round_figures else ()
 
     async def forward_port(self, port: int) -> Target:
         """Return the target for a port of the node's pod. Raise NotAskedError."""
@@ -167,6 +176,7 @@ async def ask_questions(session: NodeSession, questions: Sequence[Question], *, 
 
 async def _ask_question(session: NodeSession, question: Question) -> NodeReport:
     try:
-        return await question.ask(session)
+        async with asyncio.timeout(_QUESTION_TIMEOUTS * session.seconds):
+            return await question.ask(session)
     except (NotAskedError, ProbeError, GrpcError, OSError):
         return NodeReport()

@@ -217,5 +217,5 @@ def describe_untested(states: Sequence[NodeState]) -> str:
         return f"client requests were not tested for {names}, because {next(iter(untested.values()))}"
     has_responding_peer = any(state.node.role == "peer" and state.has_answered and state.figures for state in states)
     if has_responding_peer and not tested:
-        return "client requests were not tested, because the snapshot is from an earlier version"
+        return "client requests were not tested, because the snapshot does not include them"
     return ""

@@ -5,17 +5,14 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 
-from bevel_tui.platforms.common.node_identity import NodeIdentity
-from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.common.node_questions import NodeSession
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.reachability.protocols.http import http
-from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
 
 PORTS: Mapping[str, int] = {"validator": HTTP_PORT, "member": HTTP_PORT}
-IDENTITY: NodeIdentity | None = None
 #: Clique's signers compete for the newest blocks. A minority of up to this many can seal one block each (EIP-225).
 CLIQUE_DEPTH = 16
 
@@ -25,21 +22,20 @@ def count_unconfirmed(network: Network) -> int:
     return CLIQUE_DEPTH if read_settings(network).consensus == "clique" else 0
 
 
-async def read_height(target: Target) -> int | None:
+async def read_height(session: NodeSession) -> int | None:
     """Return the number of the node's latest block."""
-    (block,) = await _read_blocks(target, ["latest"])
+    (block,) = await _read_blocks(session, ["latest"])
     return int(block.text("number"), 16)
 
 
-async def read_hashes(
-    network: Network, node: LedgerNode, secret: Mapping[str, bytes], target: Target, blocks: Sequence[tuple[str, int]]
-) -> dict[tuple[str, int], str]:
+async def read_hashes(session: NodeSession, blocks: Sequence[tuple[str, int]]) -> dict[tuple[str, int], str]:
     """Return the hashes of the blocks that the node has."""
-    headers = await _read_blocks(target, [hex(number) for _, number in blocks])
+    headers = await _read_blocks(session, [hex(number) for _, number in blocks])
     return {("", int(header.text("number"), 16)): header.text("hash").removeprefix("0x") for header in headers}
 
 
-async def _read_blocks(target: Target, tags: Sequence[str]) -> list[JsonView]:
+async def _read_blocks(session: NodeSession, tags: Sequence[str]) -> list[JsonView]:
+    target = await session.forward_port(PORTS[session.node.role])
     calls = [{"jsonrpc": "2.0", "id": tag, "method": "eth_getBlockByNumber", "params": [tag, False]} for tag in tags]
     headers = {"Content-Type": "application/json"}
     body = json.dumps(calls).encode()
