@@ -1,0 +1,132 @@
+"""A peer's answer to our own request decides the verdict without any traffic, and its cause is found separately."""
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.health.client_trials import describe_untested
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_WRITER, ClientTrial, KnownPeer
+from tests.diagnosis.ledger_snapshots import HEALTHY, JUST_NOW, NOW, TWO, describe, read_line, take
+from tests.diagnosis.request_counters import count, list_roots, write_calls
+
+SERVED = ClientTrial("channel", "accepted", "allchannel", signer="user1", asked=NOW)
+PLANNED = replace(SERVED, stage="plan", contract="assets", layouts=(("carrier", "maker"),))
+MAKER = (KnownPeer("maker", "peer0.maker:443", True), KnownPeer("maker", "peer1.maker:443", True))
+CARRIER = KnownPeer("carrier", "peer0.carrier:443", True)
+UNPLANNED = replace(
+    PLANNED,
+    outcome="refused",
+    reason=NO_PLAN,
+    refusals=2,
+    layouts=(),
+    peers=(*MAKER, CARRIER),
+    participants=("maker", "carrier"),
+)
+
+
+def ask(*trials, only="", snapshot=None):
+    """Give the `trials` to the peers of organization `only`, or to all. The other peers accept everything."""
+    snapshot = snapshot or take(describe(*TWO), HEALTHY)
+    answers = []
+    for answer in snapshot.answers:
+        own_trials = trials if only in {"", answer.organization} else (SERVED, PLANNED)
+        answers.append(replace(answer, trials=own_trials) if answer.program == "peer" else answer)
+    return replace(snapshot, answers=tuple(answers))
+
+
+def test_accepted_plans_raise_no_alarm():
+    assert read_line(ask(SERVED, PLANNED)) == ("ok", "yes", "")
+
+
+@pytest.mark.parametrize(
+    ("peers", "explanation"),
+    [
+        (
+            (*MAKER, CARRIER),
+            "The peers of carrier and maker have the chaincode, but they do not satisfy its endorsement policy.",
+        ),
+        (
+            (*MAKER, replace(CARRIER, has_contract=False)),
+            "No peer of carrier can run the committed definition, and the others do not satisfy its endorsement policy.",
+        ),
+        (MAKER, "It has not discovered carrier/peer0."),
+    ],
+    ids=["policy", "package", "gossip"],
+)
+def test_a_refused_plan_is_an_outage_with_a_cause(peers, explanation):
+    snapshot = ask(SERVED, replace(UNPLANNED, peers=peers))
+    assert read_line(snapshot)[:2] == ("failed", "no")
+    (root,) = diagnose(snapshot).roots
+    assert (root.code, root.severity) == ("LEDGER-PLAN", "error")
+    assert explanation in root.cause
+
+
+def test_a_single_refusal_is_no_outage():
+    assert read_line(ask(SERVED, replace(UNPLANNED, refusals=1)))[1] == "unknown"
+
+
+@pytest.mark.parametrize(("peers", "answer"), [(MAKER, "unknown"), ((*MAKER, CARRIER), "no")])
+def test_a_refusal_waits_only_for_gossip_that_is_missing(peers, answer):
+    started = take(describe(*TWO), HEALTHY, since=JUST_NOW)
+    assert read_line(ask(SERVED, replace(UNPLANNED, peers=peers), snapshot=started))[1] == answer
+
+
+def test_a_peer_that_is_down_explains_the_refusals_of_the_others():
+    hung = take(describe(*TWO), HEALTHY, hung=("carrier/peer0",))
+    assert list_roots(ask(SERVED, replace(UNPLANNED, peers=MAKER), snapshot=hung)) == [("POD-HUNG", "error")]
+
+
+def test_a_denial_only_blocks_its_organization():
+    snapshot = ask(SERVED, replace(UNPLANNED, reason=NOT_WRITER, peers=()), only="carrier")
+    assert read_line(snapshot) == ("failed", "yes", "carrier")
+    assert list_roots(snapshot) == [("LEDGER-DENIED", "error")]
+
+
+def test_a_refused_collection_is_reported_but_does_not_stop_the_chaincode():
+    snapshot = ask(SERVED, PLANNED, replace(UNPLANNED, collection="prices"))
+    assert read_line(snapshot)[1] == "yes"
+    assert list_roots(snapshot) == [("LEDGER-PLAN", "error")]
+
+
+def test_a_peer_without_its_channel_is_down_as_soon_as_it_starts():
+    line = "2027-01-15 07:59:49.000 UTC 001e ERRO [peer] Initialize -> Failed to load chain allchannel(bad capability)"
+    refusal = replace(SERVED, outcome="refused", reason=NO_CHANNEL, refusals=2, log=(line,))
+    snapshot = ask(refusal, only="carrier", snapshot=take(describe(*TWO), HEALTHY, since=JUST_NOW))
+    assert read_line(snapshot)[:2] == ("failed", "no")
+    (root,) = diagnose(snapshot).roots
+    assert root.cause.startswith(
+        "carrier/peer0 could not load its ledger for channel allchannel: Failed to load chain allchannel(bad capability)."
+    )
+
+
+def test_what_was_not_asked_is_named_and_changes_no_verdict():
+    snapshot = ask(replace(SERVED, outcome="unasked", detail="you need permission"), only="carrier")
+    assert read_line(snapshot)[:2] == ("ok", "yes")
+    nodes = evaluate_health(snapshot, snapshot.networks[0]).nodes
+    assert describe_untested(nodes) == "client requests were not tested for carrier, because you need permission"
+
+
+@pytest.mark.parametrize(
+    ("trials", "code", "blocked"),
+    [((), "FailedPrecondition", "carrier"), ((SERVED, PLANNED), "FailedPrecondition", ""), ((SERVED, PLANNED), "Aborted", "carrier")],
+    ids=["not asked", "tested stage", "untested stage"],
+)  # fmt: skip
+def test_our_success_only_excuses_rejections_at_its_own_stage(trials, code, blocked):
+    snapshot = count(ask(*trials), "carrier/peer0", "", write_calls("Endorse", **{code: 5}))
+    assert read_line(snapshot)[2] == blocked
+
+
+def test_a_slow_client_that_succeeds_shows_that_not_everyone_is_rejected():
+    pages = ("", write_calls("Endorse", OK=1), write_calls("Endorse", OK=1, Aborted=50))
+    assert read_line(count(ask(SERVED, PLANNED), "carrier/peer0", *pages)) == ("warning", "yes", "")
+
+
+@pytest.mark.parametrize(("code", "answer"), [("ENDORSEMENT_POLICY_FAILURE", "no"), ("MVCC_READ_CONFLICT", "yes")])
+def test_blocks_with_only_invalid_transactions_are_an_outage(code, answer):
+    snapshot = ask(SERVED, PLANNED)
+    page = f'ledger_transaction_count{{channel="allchannel",validation_code="{code}"}} 9\n'
+    for peer in ("maker/peer0", "maker/peer1", "carrier/peer0"):
+        snapshot = count(snapshot, peer, "", page)
+    assert read_line(snapshot)[1] == answer

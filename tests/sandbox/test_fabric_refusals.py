@@ -1,0 +1,69 @@
+"""Without any traffic, a watch finds the Fabric faults that leave every pod ready."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from bevel_tui import api
+from bevel_tui.diagnosis.health.client_trials import describe_untested, list_trials
+from bevel_tui.operations.watch.checks import query_nodes_once
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.ledgers.fabric.outside_changes import commit_definition
+from bevel_tui.sandbox.ledgers.fabric.unloaded_channels import UNLOADED_CHANNEL
+from tests.deployed import with_deployed_copy
+from tests.sandbox.health_watch import wait_for_health
+
+PRESET = str(Path(__file__).with_name("fabric_with_chaincode.yaml"))
+
+
+def list_outcomes(health):
+    return {(trial.stage, trial.outcome, trial.reason) for state in health.nodes for trial in list_trials(state)}
+
+
+@with_deployed_copy(PRESET)
+async def test_a_policy_with_an_unknown_msp_is_an_outage(deployed):
+    world = deployed.sandbox.runtime.world
+    async with api.watch([deployed.network], kubeconfig=deployed.options.kubeconfig) as watching:
+        await watching.settled(30.0)
+        health = await query_nodes_once(watching, deployed.network.name)
+        assert list_outcomes(health) == {("channel", "accepted", ""), ("plan", "accepted", "")}
+
+        channel = world.ledger(Ledgers).channels["allchannel"]
+        commit_definition(world, channel, "assets", policy="AND('supplychainMSP.peer','CarrierMSP.peer')")
+        health = await query_nodes_once(watching, deployed.network.name)
+        assert list_outcomes(health) == {("channel", "accepted", ""), ("plan", "refused", "no-plan")}
+        assert health.answer == "no"
+        (root,) = api.diagnose(watching.now()).roots
+        assert "CarrierMSP" in root.cause
+
+
+@with_deployed_copy(PRESET)
+async def test_a_peer_that_restarts_without_its_channel_is_down(deployed):
+    sandbox = deployed.sandbox
+    async with api.watch([deployed.network], kubeconfig=deployed.options.kubeconfig) as watching:
+        await watching.settled(30.0)
+        heal = await UNLOADED_CHANNEL.script(sandbox.runtime.world, sandbox.clusters, "carrier-net")
+        health = await wait_for_health(watching, lambda health: any(one.step == "load" for one in health.broken_links))
+        assert health.answer == "no"
+        (root,) = api.diagnose(watching.now()).roots
+        assert (root.code, root.namespace) == ("LEDGER-LOAD", "carrier-net")
+        assert "document_too_large" in root.cause
+        await heal()
+        await wait_for_health(watching, lambda health: health.answer == "yes")
+
+
+@with_deployed_copy(PRESET)
+async def test_a_forbidden_secret_means_not_tested(deployed):
+    def forbid_secrets(request):
+        if "/namespaces/carrier-net/secrets/" in request.path:
+            raise ApiRefusal(403, "forbidden", reason="Forbidden")
+
+    deployed.sandbox.clusters[deployed.sandbox.runtime.world.sites["bevel-west"].name].faults.append(forbid_secrets)
+    async with api.watch([deployed.network], kubeconfig=deployed.options.kubeconfig) as watching:
+        await watching.settled(30.0)
+        health = await query_nodes_once(watching, deployed.network.name)
+    assert health.answer == "yes"
+    assert describe_untested(health.nodes) == (
+        "client requests were not tested for carrier, because you need permission to get Secrets in namespace carrier-net"
+    )
