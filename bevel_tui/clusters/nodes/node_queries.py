@@ -5,7 +5,8 @@ request in its own protocol. Requests use port forwarding, which needs no extra 
 blocked by NetworkPolicies. This tests the process itself, but not the network path to it.
 
 To test the paths between organizations, a node is asked to forward a read-only request to another organization (a
-"relayed read"). In addition, the nodes' request counters show what real clients are experiencing.
+"relayed read"). In addition, the nodes' request counters show what real clients are experiencing,
+and each platform has its own questions for the nodes (see `node_questions`).
 """
 
 from __future__ import annotations
@@ -22,6 +23,13 @@ from typing import NamedTuple
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.block_hashes import add_block_hashes
+from bevel_tui.clusters.nodes.node_samples import (
+    add_durations,
+    add_recent_counts,
+    has_failed_or_pending,
+    is_inconclusive,
+    needs_election_time,
+)
 from bevel_tui.clusters.nodes.node_sessions import (
     ForwardedSession,
     SharedResources,
@@ -32,11 +40,10 @@ from bevel_tui.clusters.nodes.node_sessions import (
 from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
-from bevel_tui.diagnosis.health.request_errors import SUSPECT_ERROR_COUNT, has_recent_success, is_frequent
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
 from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, NotAskedError
-from bevel_tui.reachability.channel_health import STUCK, ChannelHealth, evaluate_channels
+from bevel_tui.reachability.channel_health import STUCK, evaluate_channels
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
@@ -62,15 +69,8 @@ _HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("0000000400
 _POLL_INTERVAL = 0.5
 #: seconds between counter samples; long enough to catch a client that sends one request per second
 _SAMPLE_INTERVAL = 1.2
-#: how many seconds a command samples the counters in total, and waits for a request at a step that often fails
+#: how many seconds a command samples the counters in total
 _MAX_SAMPLING_SECONDS = 12.0
-_MAX_IDLE_SECONDS = 4.0
-#: How many seconds a failed request counts as recent if no others follow. A client may take 30 s to fail each time.
-_RECENT_SECONDS = 45.0
-#: how many seconds a success shows that the ledger does not reject everyone
-_SUCCESS_SECONDS = 60.0
-#: the shortest reasonable client deadline in seconds, given that a block can take two seconds
-_MIN_CLIENT_DEADLINE = 3.0
 #: contracts get a multiple of the timeout, because the peer may have to start the contract first
 _CONTRACT_TIMEOUTS = 3
 #: identifies one run of a node by organization, release and start, because counters reset on every restart
@@ -217,7 +217,7 @@ async def recount_requests(
     increased. If any request has ever failed or is pending, the nodes are sampled repeatedly until requests succeed, no
     requests arrive, or the pending ones are overdue.
     """
-    suspects = [counts for answer in nodes.answers for counts in answer.requests if _has_failed_or_pending(counts)]
+    suspects = [counts for answer in nodes.answers for counts in answer.requests if has_failed_or_pending(counts)]
     trials = [trial for answer in nodes.answers for trial in answer.trials if trial.contract or trial.refusals]
     # if the nodes refuse even our own requests, those of other clients can add nothing
     if not suspects or (trials and all(trial.refusals > 1 and not trial.collection for trial in trials)):
@@ -354,46 +354,6 @@ def _identify_answer(answer: ProcessQueryResult) -> _Start:
     return answer.organization, answer.node, answer.start
 
 
-def _has_failed_or_pending(counts: RequestCounts) -> bool:
-    return bool(counts.failed or counts.refused or counts.waiting)
-
-
-def _is_inconclusive(counts: RequestCounts, all_counts: Sequence[RequestCounts], seconds: float) -> bool:
-    """Return whether another sample could change the result, after sampling for `seconds`."""
-    if counts.recent_failed or counts.waited or 0 < counts.recent_refused < SUSPECT_ERROR_COUNT:
-        return True
-    if counts.recent_refused and not has_recent_success(counts.step, all_counts):
-        return seconds < _MAX_IDLE_SECONDS  # a slower client may still succeed
-    is_silent = not counts.is_passing and not counts.recent_refused
-    return is_silent and seconds < _MAX_IDLE_SECONDS and is_frequent(counts.failed + counts.refused, counts)
-
-
-def add_recent_counts(counts: RequestCounts, earlier: RequestCounts) -> RequestCounts:
-    """Compare `counts` with an `earlier` sample, and return it with its fields for recent activity filled in.
-
-    These fields cover the failures and the waiting time since the last successful request.
-    """
-    if counts.passed > earlier.passed:
-        return replace(counts, is_passing=True, passed_at=counts.asked)
-    if counts.asked - earlier.passed_at <= _SUCCESS_SECONDS:
-        counts = replace(counts, passed_at=earlier.passed_at)
-    unplanned = counts.unplanned - earlier.unplanned
-    failed = counts.failed - earlier.failed
-    refused = counts.refused - earlier.refused
-    if counts.waiting and earlier.waiting and not refused:
-        counts = replace(counts, waited=earlier.waited + counts.asked - earlier.asked)
-    failed_at = counts.asked if failed or refused else earlier.failed_at
-    expired = counts.expired - earlier.expired
-    hasty = expired if counts.expired_seconds - earlier.expired_seconds < _MIN_CLIENT_DEADLINE * expired else 0
-    if counts.asked - earlier.failed_at <= _RECENT_SECONDS:
-        failed = failed + earlier.recent_failed
-        refused = refused + earlier.recent_refused
-        hasty += earlier.recent_hasty
-        unplanned += earlier.recent_unplanned
-    counts = replace(counts, recent_unplanned=unplanned)
-    return replace(counts, recent_failed=failed, recent_refused=refused, recent_hasty=hasty, failed_at=failed_at)
-
-
 def _discount_timeout(answer: ProcessQueryResult, slow: Mapping[str, str]) -> ProcessQueryResult:
     """Mark a timeout as inconclusive if the cluster's other responses were slow too.
 
@@ -410,31 +370,6 @@ def _list_lagging(states: Sequence[NodeState]) -> list[NodeState]:
     behind = {peer for channel in channels for peer in channel.peers if channel.count_missing_blocks(peer)}
     behind = {peer for peer in behind if peer.peers is not None}  # without gossip, a peer has not loaded its channel
     return [state for state in states if behind.intersection(state.figures) and state.settled <= time.time()]
-
-
-def _needs_election_time(channel: ChannelHealth, down_count: int) -> bool:
-    """Return whether a channel has no leader, while voters that we cannot see may still be electing one."""
-    if not channel.voters or any(voter.has_leader or voter.since >= ELECTION_SECONDS for voter in channel.voters):
-        return False
-    total = max(voter.voters or 0 for voter in channel.voters)
-    if 2 * (total - down_count) <= total or any(peer.peers == 0 for peer in channel.peers):
-        return False
-    return len(channel.voters) + down_count < total
-
-
-def _add_durations(figures: LedgerMetrics, earlier: LedgerMetrics | None) -> LedgerMetrics:
-    """Return `figures` with two durations added, based on an `earlier` sample.
-
-    `since` is how long the height has been unchanged, and `waited` is how long transactions have been pending.
-    """
-    if earlier is None:
-        return figures
-    seconds = figures.asked - earlier.asked
-    if figures.height == earlier.height:
-        figures = replace(figures, since=earlier.since + seconds)
-    if figures.waiting and earlier.waiting and figures.committed == earlier.committed:
-        figures = replace(figures, waited=earlier.waited + seconds)
-    return figures
 
 
 @dataclass(slots=True)
@@ -512,7 +447,7 @@ class _NodeQuerier:
         used = {
             start
             for start, own in self.requests.items()
-            if any(one.passed or _has_failed_or_pending(one) for one in own)
+            if any(one.passed or has_failed_or_pending(one) for one in own)
         }
         states = [state for state in states if _identify_start(state) in used]
         steps = defaultdict(set, {start: {counts.step for counts in own} for start, own in self.requests.items()})
@@ -525,7 +460,7 @@ class _NodeQuerier:
             all_counts = [
                 counts for start, own in self.requests.items() for counts in own if counts.step in steps[start]
             ]
-            if not any(_is_inconclusive(counts, all_counts, asked - since) for counts in all_counts):
+            if not any(is_inconclusive(counts, all_counts, asked - since) for counts in all_counts):
                 return
 
     def _store_page(self, state: NodeState, page: str, asked: float) -> None:
@@ -534,7 +469,7 @@ class _NodeQuerier:
         blank = LedgerMetrics(state.cluster, node.organization, node.release, network=self.network.name, asked=asked)
         earlier = {one.channel: one for one in self.figures.get(node.id, ())}
         current = self.metrics.read_page(page, blank)
-        self.figures[node.id] = tuple(_add_durations(one, earlier.get(one.channel)) for one in current)
+        self.figures[node.id] = tuple(add_durations(one, earlier.get(one.channel)) for one in current)
         earlier_counts = {(one.step, one.channel, one.contract): one for one in self.requests.get(start, ())}
         all_counts = [replace(counts, asked=asked) for counts in self.metrics.read_requests(page)]
         self.requests[start] = tuple(
@@ -605,7 +540,7 @@ class _NodeQuerier:
         orderers = [state for state in self.all_states if state.node.role == "orderer"]
         down_count = sum(state.state == "down" or state.node.id in self.hung for state in orderers)
         channels = evaluate_channels(chain(*self.figures.values())).values()
-        return any(_needs_election_time(channel, down_count) for channel in channels)
+        return any(needs_election_time(channel, down_count) for channel in channels)
 
     async def poll_voters_behind(self, states: Sequence[NodeState]) -> None:
         """Read the voters again while they seem to be behind a peer, which may only have been read after them."""

@@ -21,7 +21,7 @@ from bevel_tui.diagnosis.health.client_trials import (
 )
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import BrokenLink, Health, join_node_names
-from bevel_tui.diagnosis.logs.log_lines import WARNING, extract_message, read_level, split_count
+from bevel_tui.diagnosis.logs.log_lines import WARNING, extract_message, read_level, remove_escape_codes, split_count
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
@@ -123,7 +123,7 @@ def _find_startup_error(snapshot: Snapshot, link: BrokenLink) -> str:
     lines = [line for trial in list_trials(state) if trial.channel in link.channels for line in trial.log]
     cluster = snapshot.cluster(state.cluster)
     lines += cluster.logs.get(f"{state.node.namespace}/{state.pod}/{state.node.release}", ()) if cluster else ()
-    for line in lines:
+    for line in map(remove_escape_codes, lines):
         if read_level(line) < WARNING and link.channels[0] in line:
             message = extract_message(split_count(line)[0]).partition(_STACK_TRACE)[0]
             return quote(message + ")" * (message.count("(") > message.count(")")))

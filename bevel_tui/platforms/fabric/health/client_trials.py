@@ -214,7 +214,7 @@ class _ChannelClient:
             if trial.channel == self.channel and trial.log:
                 return trial.log
         lines = await self.session.read_startup_log(self.session.node.release)
-        errors = [line for line in lines if " ERRO " in line and self.channel in line]
+        errors = [line for line in lines if " ERRO" in line and self.channel in line]
         return tuple(mask_text(line[:_MAX_LINE_LENGTH]) for line in errors[:_MAX_LOG_LINES])
 
 

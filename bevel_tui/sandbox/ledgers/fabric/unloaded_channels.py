@@ -47,7 +47,7 @@ def load_channels(context: PodContext, peer: str) -> None:
             channel.peers.remove(peer)
             databases.unloaded.add((peer, name))
             line = format_fabric_line(1, "peer", "Initialize", f"Failed to load ledger {name}({_ERROR})")
-            context.log(line.replace(" INFO ", " ERRO "))
+            context.log(line.replace(" INFO", " ERRO"))
 
 
 async def _refuse_value(world: World, servers: object, target: str) -> Callable[[], Awaitable[None]]:
