@@ -10,7 +10,7 @@ from bevel_tui.operations.watch.checks import query_nodes_once
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.outside_changes import commit_definition
-from bevel_tui.sandbox.ledgers.fabric.unloaded_channels import UNLOADED_CHANNEL
+from bevel_tui.sandbox.ledgers.fabric.unloaded_fault import UNLOADED_CHANNEL
 from tests.deployed import with_deployed_copy
 from tests.sandbox.health_watch import wait_for_health
 
@@ -39,15 +39,17 @@ async def test_a_policy_with_an_unknown_msp_is_an_outage(deployed):
 
 
 @with_deployed_copy(PRESET)
-async def test_a_peer_that_restarts_without_its_channel_is_down(deployed):
+async def test_peers_that_restart_without_their_channel_are_down(deployed):
     sandbox = deployed.sandbox
     async with api.watch([deployed.network], kubeconfig=deployed.options.kubeconfig) as watching:
         await watching.settled(30.0)
-        heal = await UNLOADED_CHANNEL.script(sandbox.runtime.world, sandbox.clusters, "carrier-net")
-        health = await wait_for_health(watching, lambda health: any(one.step == "load" for one in health.broken_links))
+        heal = await UNLOADED_CHANNEL.script(sandbox.runtime.world, "*")
+        health = await wait_for_health(
+            watching, lambda health: [one.step for one in health.broken_links] == ["load"] * 3
+        )
         assert health.answer == "no"
         (root,) = api.diagnose(watching.now()).roots
-        assert (root.code, root.namespace) == ("LEDGER-LOAD", "carrier-net")
+        assert root.code == "LEDGER-LOAD"
         assert "document_too_large" in root.cause
         await heal()
         await wait_for_health(watching, lambda health: health.answer == "yes")

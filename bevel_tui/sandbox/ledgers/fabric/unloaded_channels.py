@@ -6,15 +6,13 @@ ready, and its metrics still have the ledger's height [hyperledger/fabric: core/
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Container
 from dataclasses import dataclass, field
 
 from bevel_tui.sandbox.ledgers.common.log_formats import format_fabric_line
 from bevel_tui.sandbox.ledgers.fabric import blocks, replication
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
-from bevel_tui.sandbox.workloads.active_faults import target_matches
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
-from bevel_tui.sandbox.workloads.fault import Fault
 from bevel_tui.sandbox.workloads.shared_state import World
 
 _ERROR = "error handling CouchDB request. Error:document_too_large,  Status Code:413,  Reason:order-1"
@@ -50,22 +48,21 @@ def load_channels(context: PodContext, peer: str) -> None:
             context.log(line.replace(" INFO", " ERRO"))
 
 
-async def _refuse_value(world: World, servers: object, target: str) -> Callable[[], Awaitable[None]]:
-    running = blocks.running_nodes(world, blocks.PEER_PORT)
-    peers = {peer for peer, node in running.items() if target_matches(target, node.site.name, node.pod)}
-    world.ledger(RefusingDatabases).peers |= peers
-    for peer in peers:
-        running[peer].crash(world, blocks.PEER_PORT, f"panic: error during commit to txmgr: {_ERROR}")
-
-    async def heal() -> None:
-        world.ledger(RefusingDatabases).peers -= peers
-        for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
-            if peer in peers:
-                node.crash(world, blocks.PEER_PORT)
-
-    return heal
+def refuse_value(world: World, channel: SimulatedChannel) -> None:
+    """Make the databases of a channel's peers refuse a value, which crashes the peers."""
+    world.ledger(RefusingDatabases).peers |= channel.peers
+    _crash_peers(world, channel.peers, f"panic: error during commit to txmgr: {_ERROR}")
 
 
-UNLOADED_CHANNEL = Fault(
-    "channel-unloaded", "LEDGER-LOAD", "a Fabric peer restarts without its channels", script=_refuse_value
-)
+def accept_values(world: World) -> None:
+    """Repair the databases, and restart their peers."""
+    databases = world.ledger(RefusingDatabases)
+    peers = databases.peers
+    databases.peers = set()
+    _crash_peers(world, peers)
+
+
+def _crash_peers(world: World, peers: Container[str], *lines: str) -> None:
+    for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
+        if peer in peers:
+            node.crash(world, blocks.PEER_PORT, *lines)
