@@ -1,0 +1,44 @@
+"""`status` asks the sandbox's Besu and GoQuorum nodes as a wallet would."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.platforms.ethereum.signing import Account, encode
+from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
+from tests.deployed import with_deployed_copy
+
+
+def sign_transfer():
+    fields = [0, 0, 21_000, bytes(20), 0, b""]
+    recovery, r, s = Account().sign([*fields, 1337, 0, 0])
+    return f"0x{encode([*fields, recovery + 35 + 2 * 1337, r, s]).hex()}"
+
+
+@with_deployed_copy("besu-one-cluster")
+async def test_a_transaction_behind_a_gas_hog_makes_the_ledger_down(deployed):
+    world = deployed.sandbox.runtime.world
+    await activate_fault(world, deployed.sandbox.clusters, "gas-hog")
+    ledger = world.ledger(Ledger)
+    ledger.send(next(ledger.nodes()), sign_transfer())
+    await asyncio.sleep(10)
+    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
+    assert evaluate_health(snapshot, snapshot.networks[0]).answer == "no"
+    assert [(root.code, root.severity) for root in api.diagnose(snapshot).roots] == [("LEDGER-CROWDED", "error")]
+
+
+@pytest.mark.repeated
+@with_deployed_copy("quorum-one-cluster")
+async def test_goquorums_nodes_report_their_validators(deployed):
+    await asyncio.sleep(30)
+    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
+    assert {trial.outcome for answer in snapshot.answers for trial in answer.trials} == {"accepted"}
+    validators = {answer.activity.address for answer in snapshot.answers if answer.program == "validator"}
+    assert {answer.activity.validators for answer in snapshot.answers} == {None, tuple(sorted(validators))}
+    health = evaluate_health(snapshot, snapshot.networks[0])
+    assert (health.answer, health.reason, api.diagnose(snapshot).findings) == ("yes", "", ())
