@@ -220,7 +220,6 @@ def test_a_validator_that_was_voted_out_differs_from_the_preset():
     snapshot = observe(make_blocks(OURS[:5]))
     (difference,) = describe_chain(snapshot, snapshot.networks[0].name).differences
     assert difference.change.new == "without mill/validator-mill-2"
-    assert OURS[5] in difference.advice
 
 
 def list_suspects(peers, **fields):

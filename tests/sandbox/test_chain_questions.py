@@ -20,6 +20,7 @@ def sign_transfer():
     return f"0x{encode([*fields, recovery + 35 + 2 * 1337, r, s]).hex()}"
 
 
+@pytest.mark.repeated
 @with_deployed_copy("besu-one-cluster")
 async def test_a_transaction_behind_a_gas_hog_makes_the_ledger_down(deployed):
     world = deployed.sandbox.runtime.world

@@ -24,7 +24,9 @@ async def ask_nodes_without_metrics(
     states = [state for state in list_node_states(snapshot, network) if state.pod and state.cluster in clients]
     async with share_resources() as resources:
         sessions = [
-            ForwardedSession(shape.network, one.node, one.pod, clients[one.cluster], resources, NodeReport(), _read_no_figures)
+            ForwardedSession(
+                shape.network, one.node, one.pod, clients[one.cluster], resources, NodeReport(), _read_no_figures
+            )
             for one in states
         ]
         reports = await gather_all(ask_questions(session, questions, is_quiet=False) for session in sessions)

@@ -17,6 +17,7 @@ from bevel_tui.records.ledger_configuration import (
     PresetDifference,
     SettingChange,
 )
+from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import ProcessQueryResult, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
@@ -50,7 +51,7 @@ def describe_chain(snapshot: Snapshot, network: str) -> LedgerConfiguration | No
     idle = {*validators} - {*names, *(block.proposer for block in newest.blocks)} if is_ours else set()
     changes = [*_describe_open_votes(newest, names)]
     changes += [_describe_change(change, names, {*unlisted, *idle}) for change in list_validator_changes(activities)]
-    differences = (_describe_difference(unlisted),) if unlisted else ()
+    differences = (_describe_difference(shape.network, unlisted),) if unlisted else ()
     return LedgerConfiguration(settings=settings, changes=tuple(changes), differences=differences)
 
 
@@ -73,9 +74,13 @@ def _count_validators(addresses: Sequence[str]) -> str:
     return "1 validator" if len(addresses) == 1 else f"{len(addresses)} validators"
 
 
-def _describe_difference(unlisted: Mapping[str, str]) -> PresetDifference:
+def _describe_difference(network: Network, unlisted: Mapping[str, str]) -> PresetDifference:
+    from bevel_tui.platforms.besu.voted_out import can_vote_back
+
     listed = join_names(list(unlisted.values()), most=3)
     change = SettingChange(VALIDATORS, "validators", f"with {listed}", f"without {listed}", ("order",))
+    if can_vote_back(network):
+        return PresetDifference(change)
     return PresetDifference(change, _VOTE_BACK.format(addresses=join_names(list(unlisted), most=3)))
 
 

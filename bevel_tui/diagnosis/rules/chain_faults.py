@@ -14,6 +14,7 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.waiting_transactions import WaitingGroup
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
 from bevel_tui.diagnosis.rules.vote_commands import build_removal_vote
+from bevel_tui.network.fatal_losses import list_critical_clusters
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.remedy import Basis, Remedy
@@ -84,7 +85,7 @@ def _report_turns(
     snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health, validators: ValidatorSet, seat: Seat
 ) -> FindingDraft:
     clause = describe_missed_turns(seat)
-    sentences = [f"{clause[0].upper()}{clause[1:]}.", _describe_margin(validators)]
+    sentences = [f"{clause[0].upper()}{clause[1:]}.", _describe_margin(health, validators)]
     evidence = [f"{seat.address} has missed its last {seat.missed} turns", *_describe_admission(health, seat)]
     own = seat.state if seat.state is not None and seat.state.node.managed else None
     if own is not None:
@@ -99,12 +100,15 @@ def _report_turns(
     return item.report(TURNS, " ".join(sentences), remedy, evidence=evidence)
 
 
-def _describe_margin(validators: ValidatorSet) -> str:
-    voting = [seat for seat in validators.seats if not seat.is_missing]
-    sentence = f"A block needs {validators.needed} of {len(validators.seats)} validators, and {len(voting)} are voting"
-    clusters = [seat.state.cluster for seat in voting if seat.state is not None]
-    critical = sorted({name for name in clusters if len(voting) - clusters.count(name) < validators.needed})
-    if len(set(clusters)) < 2 or not critical or len(voting) < validators.needed:
+def _describe_margin(health: Health, validators: ValidatorSet) -> str:
+    voting = len(validators.seats) - len(validators.missing)
+    sentence = f"A block needs {validators.needed} of {len(validators.seats)} validators, and {voting} are voting"
+    count = health.verdict.find_consensus()
+    is_spread = len({state.cluster for state in health.nodes}) > 1
+    if count is None or count.answer == "no" or not is_spread:
+        return f"{sentence}."
+    critical = sorted(list_critical_clusters(count.service, count.possible))
+    if not critical:
         return f"{sentence}."
     return f"{sentence}, so the ledger would stop with the loss of cluster {join_names(critical, 'or')}."
 
