@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
+from operator import is_
 
 from bevel_tui.diagnosis.causes.circumstances import list_circumstance_finders
 from bevel_tui.diagnosis.causes.identical_changes import merge_identical_changes
@@ -20,6 +21,7 @@ from bevel_tui.diagnosis.causes.shared_causes import find_shared_causes
 from bevel_tui.diagnosis.causes.unexplained_faults import report_unexplained_faults
 from bevel_tui.diagnosis.finding import Pending, find_access
 from bevel_tui.diagnosis.finish import finish_finding
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes, is_transient
 from bevel_tui.diagnosis.remedies.lost_cluster_remedies import explain_lost_cluster
@@ -51,6 +53,16 @@ def find_problems(snapshot: Snapshot) -> list[FindingDraft]:
     A cluster's findings are cached with its snapshot, so in a stream of snapshots only the clusters that changed are
     diagnosed again.
     """
+    # A snapshot's health is replaced when it is evaluated with the previous one, which outdates the findings.
+    healths = [evaluate_health(snapshot, network) for network in snapshot.networks]
+    earlier_healths, problems = snapshot.memo.get("problems", ((), None))
+    if problems is None or not all(map(is_, healths, earlier_healths)):
+        problems = _apply_rules(snapshot)
+        snapshot.memo["problems"] = (healths, problems)
+    return list(problems)
+
+
+def _apply_rules(snapshot: Snapshot) -> list[FindingDraft]:
     findings: list[FindingDraft] = []
     for cluster in snapshot.clusters:
         pending = find_pending_objects(snapshot, cluster)

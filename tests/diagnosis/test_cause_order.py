@@ -8,8 +8,10 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.ledger_configuration import LedgerChange, LedgerConfiguration, SettingChange
-from bevel_tui.records.snapshot import Access
+from bevel_tui.records.snapshot import Access, ChangedObject
+from bevel_tui.records.snapshot_file import from_tree
 from tests.diagnosis.compared_evidence import add_measurements, change_cluster, restart_peer, take_small
+from tests.diagnosis.fixture_files import FIXTURES, read
 from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, NOW, TWO, besu_pages, describe, each, fabric_pages, take
 from tests.diagnosis.request_counters import count, list_roots, write_calls
 
@@ -60,6 +62,14 @@ def test_a_changed_setting_explains_running_orderers_without_a_leader():
 def test_a_changed_setting_does_not_explain_hung_orderers():
     snapshot = take(describe(*TWO), fabric_pages(each(2, 2), each(0)), hung=("maker/orderer1", "maker/orderer2"))
     assert {code for code, _ in list_roots(change_setting(snapshot, "order"))} == {"POD-HUNG"}
+
+
+def test_a_changed_validator_explains_transactions_that_keep_waiting():
+    snapshot = from_tree(read(FIXTURES / "ledger-waiting" / "must.yaml")["snapshot"])
+    change = ChangedObject("ConfigMap", "bank-bes", "settings", "validator-1", 1, ("data.config.toml",))
+    diagnosis = diagnose(change_cluster(snapshot, "east", changed=(change,)))
+    assert [finding.code for finding in diagnosis.findings[:2]] == ["CHANGED", "LEDGER-WAITING"]
+    assert len(diagnosis.roots) == 1
 
 
 def test_the_wrong_clock_of_one_cluster_explains_a_halted_chain():
