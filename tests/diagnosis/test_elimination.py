@@ -30,10 +30,10 @@ from tests.diagnosis.ledger_snapshots import BESU, CUT, HEALTHY, JUST_NOW, NOW, 
 
 #: how the Ledger line names each hop
 WORDS = {
-    "address": "its load balancer (",
-    "node-port": "node port (",
-    "gateway": "its gateway (",
-    "pod": "at its pod (",
+    "address": "through the load balancer in",
+    "node-port": "node port in",
+    "gateway": "through the gateway in",
+    "pod": "at its pod",
 }
 
 
