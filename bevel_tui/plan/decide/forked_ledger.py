@@ -15,6 +15,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.decide.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.ledger_copies import list_ledger_claims
+from bevel_tui.plan.decide.node_participation import is_taking_part
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
@@ -46,7 +47,7 @@ def list_additions_to_forks(proposal: Proposal) -> list[Effect]:
         return []
     steps = {step.id: step for step in select_releases(proposal.former_steps) if running.is_own(step)}
     nodes = [node for node in list_ledger_nodes(facts.applied) if node.role in reader.PORTS and node.id in steps]
-    ready = select_each(lambda node: _is_ready(running, steps[node.id]), nodes)
+    ready = select_each(lambda node: is_taking_part(running, steps[node.id]), nodes)
     former_plan = replace(proposal.plan, steps=proposal.former_steps)
     hashes = running.answer(ComparedBlocks(tuple(ready), facts.applied, former_plan)) if len(ready) > 1 else {}
     planned_ids = {step.id for step in proposal.plan.steps}
@@ -118,17 +119,12 @@ def _needs_blocks(running: ObservedState, step: ReleaseStep, *, has_channels: bo
     workloads = [workload for workload in namespace.stateful_sets if workload.name in names]
     needed = sum(len(workload.claim_templates) for workload in workloads) or 1
     kept = [one for one in claims if one.phase == "Bound" and not one.is_being_deleted and not read_backup_time(one)]
-    if len(kept) < needed and not _is_ready(running, step):
+    if len(kept) < needed and not is_taking_part(running, step):
         return True
     if not has_channels:  # a node on a replaced volume has already downloaded blocks by itself
         return False
     # a complete deployment marks keys and claims together, so unmarked claims are newer
     return not any(map(fingerprints.is_marked, claims)) and any(map(fingerprints.is_marked, namespace.secrets))
-
-
-def _is_ready(running: ObservedState, step: ReleaseStep) -> bool:
-    workloads = running.namespace(step.cluster, step.namespace).stateful_sets
-    return any(workload.ready_replicas for workload in workloads if workload.ref in list_ledger_sets(step))
 
 
 def _describe_addition(proposal: Proposal, nodes: list[LedgerNode], fork: str) -> Effect:

@@ -12,6 +12,7 @@ from functools import partial
 
 from bevel_tui.network.membership import list_memberships
 from bevel_tui.plan.decide.equal_copies import ChainTransfer, plan_transfers, predict_positions
+from bevel_tui.plan.decide.node_participation import is_block_overdue, is_stopped, is_taking_part
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.recovery.bft_rule import check_bft_start, count_fewest_validators
 from bevel_tui.plan.decide.recovery.known_ledger import KnownLedger
@@ -48,8 +49,6 @@ CATCHING_UP = "bevel-tui.dev/catching-up"
 REWOUND_TO = "bevel-tui.dev/rewound-to"
 #: the role of a holder that runs its nodes with other tools
 PARTNER = "partner"
-#: allowed clock skew between this machine and a node, in seconds
-_CLOCK_TOLERANCE = 30
 
 
 @dataclass(frozen=True, slots=True)
@@ -200,7 +199,7 @@ def _describe_copy(proposal: Proposal, facts: PermanentFacts, node: LedgerNode, 
         volume = "kept"  # an interrupted run has added the node
     state: RunState = "starting"
     may_need_join = volume == "replaced" and bool(_list_joins(proposal, step))
-    if volume != "empty" and not may_need_join and _is_running(proposal.running, step):
+    if volume != "empty" and not may_need_join and not is_stopped(proposal.running, step):
         state = "running"
     elif node.organization in proposal.command.left_alone or all(step.id != one.id for one in proposal.plan.steps):
         state = "stopped"
@@ -232,11 +231,6 @@ def _is_resuming(running: ObservedState, copy: LedgerCopy, step: ReleaseStep) ->
     return True
 
 
-def _is_running(running: ObservedState, step: ReleaseStep) -> bool:
-    workloads = running.namespace(step.cluster, step.namespace).stateful_sets
-    return any(workload.replicas for workload in workloads if workload.ref in list_ledger_sets(step))
-
-
 def _has_ledger_run(proposal: Proposal, facts: PermanentFacts, steps: Mapping[LedgerNode, ReleaseStep]) -> bool:
     """Return whether the records or the claims show more than an unfinished first deployment."""
     running = proposal.running
@@ -251,7 +245,7 @@ def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadi
     running = proposal.running
     steps = {step.id: step for step in select_releases(proposal.former_steps)}
     nodes = [copy.node for copy in copies if copy.volume != "empty"]
-    node_ids = [node.id for node in nodes if not node.managed or _is_running(running, steps[node.id])]
+    node_ids = [node.id for node in nodes if not node.managed or not is_stopped(running, steps[node.id])]
     orderer_ids = tuple(node_id for node_id in node_ids if is_raft_voter(steps[node_id]))
     other_ids = tuple(node_id for node_id in node_ids if node_id not in orderer_ids)
     plan = replace(proposal.plan, steps=proposal.former_steps)
@@ -275,9 +269,7 @@ def _mark_unreachable(proposal: Proposal, copy: LedgerCopy, step: ReleaseStep, r
     if recovery is None or copy.state != "running" or step.id in readings:
         return copy
     if copy.node.managed:
-        workloads = proposal.running.namespace(step.cluster, step.namespace).stateful_sets
-        is_ready = any(workload.ready_replicas for workload in workloads if workload.ref in list_ledger_sets(step))
-        return replace(copy, is_unreachable=not is_ready)
+        return replace(copy, is_unreachable=not is_taking_part(proposal.running, step))
     is_public = any(one.probe == recovery.probe and one.exposed and not one.token for one in step.endpoints)
     return replace(copy, is_unreachable=is_public)
 
@@ -394,7 +386,6 @@ def _mark_genesis_join(proposal: Proposal, channel: str, copy: LedgerCopy, step:
 def _add_figures(proposal: Proposal, voters: _ChannelVoters, figures: LedgerMetrics, copy: LedgerCopy) -> LedgerCopy:
     """Add what a running node reports. Only an orderer tells how many voters it follows."""
     metrics = platform(proposal.network.platform.type).checks().node_metrics(proposal.network)
-    pause = metrics.longest_pause if metrics else 0.0
     is_outdated = None
     if figures.voters is not None:
         is_outdated = follows_former_consenters(figures.voters, voters.service.quorum, voters.former)
@@ -405,7 +396,7 @@ def _add_figures(proposal: Proposal, voters: _ChannelVoters, figures: LedgerMetr
         has_leader=figures.has_leader,
         hashes=tuple(figures.hashes.items()),
         is_outdated=is_outdated,
-        is_stalled=figures.block_age is not None and figures.block_age > pause + _CLOCK_TOLERANCE,
+        is_stalled=is_block_overdue(metrics, figures.block_age),
     )
 
 

@@ -14,12 +14,13 @@ from typing import Literal
 from bevel_tui.network.private_gaps import AT_STAKE
 from bevel_tui.network.services import list_ledger_nodes, list_private_stores
 from bevel_tui.network.stop_rule import list_pauses
+from bevel_tui.plan.decide.node_participation import is_stopped, is_taking_part
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.catch_up_records import CatchUp, CatchUpRecord, read_record
 from bevel_tui.plan.observed.data_origins import find_backup_time
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
-from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
+from bevel_tui.plan.observed.observed_state import apply_to_each
 from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.plan.observed.stored_positions import read_known_positions
 from bevel_tui.plan.observed.stored_records import read_backup_time
@@ -46,7 +47,6 @@ class _Peer:
     step: ReleaseStep
     #: ``new`` is a volume that no complete deployment has used, or none at all
     volume: Literal["kept", "restored", "new"]
-    state: Literal["ready", "unready", "stopped"]
     backup: str = ""
     heights: Mapping[str, int] = field(default_factory=dict)
 
@@ -95,28 +95,19 @@ def _describe_peers(proposal: Proposal, stores: Sequence[PrivateStore]) -> dict[
 
 def _describe_peer(proposal: Proposal, node: LedgerNode, step: ReleaseStep) -> _Peer:
     running = proposal.running
-    state = _read_state(running, step)
     claims = [KubeObject(running.find(step.cluster, ref)) for ref in running.claims_of(step)]
     if not claims:
-        return _Peer(node, step, "new", state)
+        return _Peer(node, step, "new")
     backup = max(map(read_backup_time, claims))
     # A complete deployment marks keys and claims together, so these claims are newer than the last one.
     secrets = running.namespace(step.cluster, step.namespace).secrets
     if not backup and not all(map(fingerprints.is_marked, claims)) and any(map(fingerprints.is_marked, secrets)):
         backup = max(map(find_backup_time, claims))
         if not backup:
-            return _Peer(node, step, "new", state)
+            return _Peer(node, step, "new")
     heights = {channel: position.height for channel, position in read_known_positions(running, step).items()}
     is_older = bool(backup) and step.id not in proposal.current_copies
-    return _Peer(node, step, "restored" if is_older else "kept", state, backup, heights)
-
-
-def _read_state(running: ObservedState, step: ReleaseStep) -> Literal["ready", "unready", "stopped"]:
-    sets = list_ledger_sets(step)
-    workloads = [one for one in running.namespace(step.cluster, step.namespace).stateful_sets if one.ref in sets]
-    if not any(workload.replicas for workload in workloads):
-        return "stopped"
-    return "ready" if any(workload.ready_replicas for workload in workloads) else "unready"
+    return _Peer(node, step, "restored" if is_older else "kept", backup, heights)
 
 
 def _is_managed(proposal: Proposal, peer: _Peer) -> bool:
@@ -130,15 +121,16 @@ def _is_managed(proposal: Proposal, peer: _Peer) -> bool:
 def _is_behind(
     proposal: Proposal, peer: _Peer, peers: Mapping[LedgerNode, _Peer], stores: Sequence[PrivateStore]
 ) -> bool:
+    running = proposal.running
     own_stores = [store for store in stores if peer.node in store.holders]
     channels = {store.channel for store in own_stores}
     if peer.volume != "kept":
-        return peer.state != "ready" or _reports_lag(proposal, peer, channels)
-    if peer.state != "stopped":
+        return not is_taking_part(running, peer.step) or _reports_lag(proposal, peer, channels)
+    if not is_stopped(running, peer.step):
         return False
     # Nothing can have been written while all peers were stopped.
     neighbours = {node for store in stores if store.channel in channels for node in store.holders}
-    is_active = any(node not in peers or peers[node].state != "stopped" for node in neighbours)
+    is_active = any(node not in peers or not is_stopped(running, peers[node].step) for node in neighbours)
     return is_active or any(store.partners for store in own_stores)
 
 
@@ -162,7 +154,9 @@ def _plan_catch_up(proposal: Proposal, reader: PrivateDataReader, peer: _Peer, *
     record = read_record(KubeObject(proposal.running.find(step.cluster, config_map)))
     if is_behind and record is None:
         record = CatchUpRecord("starting", peer.heights)
-    elif is_behind and peer.state != "ready":  # it may have lost blocks again since the interrupted run
+    elif is_behind and not is_taking_part(
+        proposal.running, step
+    ):  # it may have lost blocks again since the interrupted run
         record = CatchUpRecord("starting", {})
     if record is None:
         return None
