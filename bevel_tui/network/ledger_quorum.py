@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.network.stop_rule import State
+from bevel_tui.network.stop_rule import IDLE_STATES, State
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service, count_majority
 from bevel_tui.records.snapshot import LedgerMetrics
 
@@ -51,14 +51,27 @@ def apply_voter_list(
     }
     learned: States = dict.fromkeys(outsiders.values(), "unknown")
     for key, node in (guesses | outsiders).items():
-        if voters.connected is None or states.get(node) == "down":
+        listed_state = states.get(_make_outsider(service, voters.names[key] or key), "unknown")
+        if listed_state in IDLE_STATES:  # the blocks show that the key's owner misses its turns, whoever that is
+            learned[node] = listed_state
+        elif voters.connected is None or states.get(node) in IDLE_STATES:
             continue
-        if key in voters.connected:
+        elif key in voters.connected:
             learned[node] = "working"
         elif outsiders or node not in states:  # with outsiders, a responding node may not be the key's owner
             learned[node] = "unknown"
     quorum = NodeQuorum(voters.count_needed(len(voters.names)), (*owners.values(), *outsiders.values()))
     return replace(service, quorum=quorum), learned
+
+
+def merge_states(judged: Mapping[LedgerNode, State], learned: Mapping[LedgerNode, State]) -> States:
+    """Add the `learned` states to the judge's. A connection never outweighs a verdict that a node is not working."""
+    states = dict(judged)
+    for node, state in learned.items():
+        is_vouched_for = not node.organization and judged.get(node) == "working"
+        if judged.get(node, "unknown") in {"working", "unknown"} and not is_vouched_for:
+            states[node] = state
+    return states
 
 
 def _find_key(voters: VoterList, node: LedgerNode) -> str | None:
@@ -108,8 +121,3 @@ def list_active_outsiders(service: Service, figures: LedgerMetrics) -> list[Ledg
     """Return as many of the consenters outside the preset as must be active, according to a Raft node's counts."""
     outsiders = [node for node in service.quorum.list_nodes() if not node.organization]
     return outsiders[figures.voters - figures.active_voters :] if figures.voters and figures.active_voters else []
-
-
-def has_all_consenters(readings: Sequence[LedgerMetrics]) -> bool:
-    """Return whether a Raft node reports every consenter of its channels as active. Raft identifies them by key."""
-    return bool(readings) and all(figures.voters and figures.active_voters == figures.voters for figures in readings)

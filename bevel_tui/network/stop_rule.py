@@ -1,11 +1,13 @@
 """Decide whether a ledger node may be stopped. The same rule applies to every command and platform.
 
-- A node that is down may always be stopped, and goes first so that it can receive a fix.
-- A working node may be stopped if every service that depends on it keeps its quorum. Nodes in an unknown state do not
-  count towards the quorum.
+- A node that is down or cut off may always be stopped, and goes first so that it can receive a fix.
+- A working node may be stopped if every service that depends on it keeps its quorum. Only working nodes count towards
+  the quorum.
+- Voters that are all stalled, although enough of them are running, are cut off from each other.
 - If a service needs the node even when all other nodes are working, the service pauses instead.
 
-All functions are pure. `clusters.nodes.node_stops` reads the node states and waits until the rule permits a stop.
+All functions are pure. The states come from the judge, through `diagnosis.health.stop_states`.
+`clusters.nodes.node_stops` waits until the rule permits a stop.
 """
 
 from __future__ import annotations
@@ -20,7 +22,20 @@ from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
 from bevel_tui.records.text.enumerations import join_names
 
-State = Literal["working", "down", "unknown"]
+#: - ``cut-off``: the node runs, but the others work without it.
+#: - ``missing-turns``, ``behind``, ``inactive``: the node runs, but does not take part for this or another reason.
+#: - ``stalled``: the node runs, but its channel has no leader or no new blocks.
+State = Literal["working", "down", "cut-off", "missing-turns", "behind", "inactive", "stalled", "unknown"]
+#: the states in which stopping a node takes nothing from the ledger
+IDLE_STATES = frozenset[State]({"down", "cut-off", "missing-turns", "behind", "inactive"})
+_CLAUSES: Mapping[State, str] = {
+    "down": "{} is down",
+    "cut-off": "{} is cut off",
+    "missing-turns": "{} keeps missing its turn",
+    "behind": "{} is behind the others",
+    "inactive": "{} is not taking part",
+    "unknown": "the state of {} is unknown",
+}
 
 #: the `Effect.code` and `Notice.code` for a service that stops while a node restarts
 PAUSES = "ledger-pauses"
@@ -28,19 +43,14 @@ PAUSES = "ledger-pauses"
 
 @dataclass(frozen=True, slots=True)
 class QuorumShortfall:
-    """A reason not to stop a node: the service that would lose its quorum, and its nodes that are down or in an unknown
-    state.
-    """
+    """A reason not to stop a node: the service that would lose its quorum, and its nodes that do not count."""
 
     service: Service
     missing: Mapping[LedgerNode, State]
 
     def __str__(self) -> str:
         quorum = self.service.quorum
-        states = ", ".join(
-            f"{node} is down" if state == "down" else f"the state of {node} is unknown"
-            for node, state in self.missing.items()
-        )
+        states = ", ".join(_CLAUSES[state].format(node) for node, state in self.missing.items())
         if self.service.kind == "consensus":
             role = next(quorum.list_nodes()).role
             return f"{self.service.name} needs a quorum of {quorum.needed} of {len(quorum.parts)} {role}s, and {states}"
@@ -51,15 +61,14 @@ def find_quorum_shortfall(
     services: Iterable[Service], node: LedgerNode, states: Mapping[LedgerNode, State]
 ) -> QuorumShortfall | None:
     """Return why the node cannot be stopped now, or None if it can. Nodes missing from `states` count as unknown."""
-    if states.get(node) == "down":
-        return None
-    remaining = {other for other, state in states.items() if state == "working"} - {node}
     for service in services:
-        if not _is_broken_by(service.quorum, node, remaining):
+        own_states = _resolve_stall(service, states)
+        remaining = _select_working(own_states) - {node}
+        if own_states.get(node) in IDLE_STATES or not _is_broken_by(service.quorum, node, remaining):
             continue
-        missing = _collect_missing_states(service, {node, *remaining}, states)
+        missing = _collect_missing_states(service, {node, *remaining}, own_states)
         # the last working voters may hold the only copies of the data
-        is_among_last_voters = service.kind == "consensus" and "down" in missing.values()
+        is_among_last_voters = service.kind == "consensus" and not IDLE_STATES.isdisjoint(missing.values())
         if _can_spare(service, node) or is_among_last_voters:
             return QuorumShortfall(service, missing)
     return None
@@ -72,13 +81,35 @@ def find_shortfall_after_removal(
 
     `services` are the services that the node was part of, as they will be without it.
     """
-    if states.get(node) == "down":
+    if states.get(node) in IDLE_STATES:
         return None
-    working = {other for other, state in states.items() if state == "working"}
     for service in services:
+        own_states = _resolve_stall(service, states)
+        working = _select_working(own_states)
         if not service.quorum.is_met(working):
-            return QuorumShortfall(service, _collect_missing_states(service, working, states))
+            return QuorumShortfall(service, _collect_missing_states(service, working, own_states))
     return None
+
+
+def is_idle(service: Service, node: LedgerNode, states: Mapping[LedgerNode, State]) -> bool:
+    """Return whether the node contributes nothing to a service, which therefore never holds back its stop."""
+    return _resolve_stall(service, states).get(node) in IDLE_STATES
+
+
+def _resolve_stall(service: Service, states: Mapping[LedgerNode, State]) -> dict[LedgerNode, State]:
+    """Return the states, with each stalled node as either cut off or working.
+
+    If enough voters are running, only a change to them or to their connections can end the stall, so they must be free
+    to restart. Otherwise they are the survivors, from which the missing voters will download the ledger.
+    """
+    running = {node for node, state in states.items() if state not in {"down", "behind", "unknown"}}
+    is_apart = service.kind == "consensus" and service.quorum.is_met(running)
+    stalled: State = "cut-off" if is_apart else "working"
+    return {node: stalled if state == "stalled" else state for node, state in states.items()}
+
+
+def _select_working(states: Mapping[LedgerNode, State]) -> set[LedgerNode]:
+    return {node for node, state in states.items() if state == "working"}
 
 
 def _collect_missing_states(
@@ -185,9 +216,7 @@ def _list_quorums(quorum: NodeQuorum) -> Iterable[NodeQuorum]:
 
 
 def sort_lane(
-    lane: Iterable[LedgerNode], states: Mapping[LedgerNode, State], led_channels: Mapping[LedgerNode, int]
+    lane: Iterable[LedgerNode], idle: Collection[LedgerNode], led_channels: Mapping[LedgerNode, int]
 ) -> list[LedgerNode]:
-    """Sort a lane so that nodes that are down come first and leaders last, because each election stalls a channel for
-    seconds.
-    """
-    return sorted(lane, key=lambda node: (states.get(node) != "down", led_channels.get(node, 0)))
+    """Sort a lane so that `idle` nodes come first and leaders last, because each election stalls a channel for seconds."""
+    return sorted(lane, key=lambda node: (node not in idle, led_channels.get(node, 0)))

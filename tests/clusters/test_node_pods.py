@@ -1,11 +1,11 @@
-"""Whether a pod of a node works, by its readiness and its log."""
+"""Whether a pod of a node has started, by its readiness and its log."""
 
 from datetime import UTC, datetime, timedelta
 from types import SimpleNamespace
 
 import pytest
 
-from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod
+from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
 from bevel_tui.records.steps import ObjectRef
 
 PEER = ObjectRef("apps/v1", "StatefulSet", "fabric-peernode-peer0", "net")
@@ -32,15 +32,15 @@ def make_pod(kind=PEER.kind, owner=PEER.name, ready="True", age=1):
 
 @pytest.mark.parametrize("waited", [None, 1.0])
 async def test_new_peer_works_after_it_reports_its_start(waited):
-    assert await evaluate_pod(make_peer(STARTED), make_pod(ready="False"), waited) == "down"
-    assert await evaluate_pod(make_peer(), make_pod(), waited) == "unknown"
-    assert await evaluate_pod(make_peer(STARTED), make_pod(), waited) == "working"
+    assert not await has_started(make_peer(STARTED), make_pod(ready="False"), waited)
+    assert not await has_started(make_peer(), make_pod(), waited)
+    assert await has_started(make_peer(STARTED), make_pod(), waited)
 
 
 async def test_peer_with_a_quiet_log_works_after_some_minutes():
-    assert await evaluate_pod(make_peer(), make_pod(age=600)) == "working"
-    assert await evaluate_pod(make_peer(), make_pod(), 600.0) == "working"
+    assert await has_started(make_peer(), make_pod(age=600))
+    assert await has_started(make_peer(), make_pod(), 600.0)
 
 
 async def test_tool_beside_a_peer_only_has_to_be_ready():
-    assert await evaluate_pod(make_peer(), make_pod("ReplicaSet", "peer0-cli-5d8"), 1.0) == "working"
+    assert await has_started(make_peer(), make_pod("ReplicaSet", "peer0-cli-5d8"), 1.0)

@@ -65,7 +65,3 @@ def test_raft_counts_reveal_consenters_outside_the_preset(active, size, expected
     figures = LedgerMetrics("east", "mint", "a", active_voters=active, voters=size)
     states |= dict.fromkeys(ledger_quorum.list_active_outsiders(service, figures), "working")
     assert decide_stop(service, WORKING | states) == expected
-
-
-def test_a_peer_count_vouches_for_nobody():
-    assert not ledger_quorum.has_all_consenters([LedgerMetrics("east", "mint", "a", peers=9)])

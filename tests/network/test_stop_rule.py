@@ -14,13 +14,13 @@ def find_node(nodes, name):
     return next(node for node in nodes if name in (node.release, str(node)))
 
 
-def evaluate(document, name, down=(), unknown=()):
+def evaluate(document, name, **names_by_state):
     """The kind of the service that objects to the stop, or None."""
     whole = network(document)
     nodes = list_ledger_nodes(whole)
     states = dict.fromkeys(nodes, "working")
-    states |= {find_node(nodes, other): "down" for other in down}
-    states |= {find_node(nodes, other): "unknown" for other in unknown}
+    for state, names in names_by_state.items():
+        states |= {find_node(nodes, other): state.replace("_", "-") for other in names}
     objection = find_quorum_shortfall(list_services(whole), find_node(nodes, name), states)
     return objection and objection.service.kind
 
@@ -41,7 +41,7 @@ def evaluate(document, name, down=(), unknown=()):
         (change(SUBSTRATE, ("organizations.0.substrate.validators", 4)), 1),
     ],
 )
-@pytest.mark.parametrize("state", ["down", "unknown"])
+@pytest.mark.parametrize("state", ["down", "unknown", "cut_off", "missing_turns"])
 def test_a_voter_stops_only_while_a_quorum_remains(document, spare, state):
     first, *others = map(str, list_services(network(document))[0].quorum.parts)
     assert evaluate(document, first, **{state: others[: spare - 1]}) is None
@@ -50,8 +50,24 @@ def test_a_voter_stops_only_while_a_quorum_remains(document, spare, state):
 
 def test_down_nodes_stop_although_the_quorum_is_lost():
     down = ["validator-3", "validator-4"]
-    assert evaluate(BESU, "validator-4", down) is None
-    assert evaluate(BESU, "validator-1", down) == "consensus"
+    assert evaluate(BESU, "validator-4", down=down) is None
+    assert evaluate(BESU, "validator-1", down=down) == "consensus"
+
+
+@pytest.mark.parametrize("state", ["cut_off", "missing_turns", "behind", "inactive"])
+def test_a_voter_that_takes_no_part_may_always_stop(state):
+    assert evaluate(BESU, "validator-4", down=["validator-3"], **{state: ["validator-4"]}) is None
+
+
+def test_stalled_voters_may_stop_if_enough_of_them_run():
+    stalled = ["validator-1", "validator-2", "validator-3"]
+    assert evaluate(BESU, "validator-1", stalled=stalled, down=["validator-4"]) is None
+
+
+@pytest.mark.parametrize("state", ["down", "unknown", "behind"])
+def test_stalled_survivors_keep_running_until_the_others_are_back(state):
+    others = {state: ["validator-3", "validator-4"]}
+    assert evaluate(BESU, "validator-1", stalled=["validator-1", "validator-2"], **others) == "consensus"
 
 
 def test_the_objection_names_the_quorum_and_missing_nodes():
@@ -112,4 +128,4 @@ def test_nodes_that_weaken_one_quorum_share_a_lane():
 
 def test_down_nodes_are_first_and_leaders_last():
     leader, follower, down = list_ledger_nodes(network(FABRIC))[:3]
-    assert sort_lane([leader, follower, down], {down: "down"}, {leader: 1, down: 2}) == [down, follower, leader]
+    assert sort_lane([leader, follower, down], {down}, {leader: 1, down: 2}) == [down, follower, leader]

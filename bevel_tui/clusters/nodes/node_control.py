@@ -10,11 +10,12 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import Awaitable, Callable, Collection, Sequence
+from dataclasses import replace
 from typing import Any, TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.catch_up_watch import POLL_SECONDS
-from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod, find_pod_rebuild, is_ready
+from bevel_tui.clusters.nodes.node_pods import NodePods, find_pod_rebuild, has_started, is_ready
 from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.network.catch_up import CatchUpTracker, NodeReading
 from bevel_tui.platforms.common.quorums import LedgerNode
@@ -57,11 +58,11 @@ async def restart_node(node: NodePods, seconds: float = _START_TIMEOUT) -> None:
     await wait_until_working(node, seconds, await delete_pods(node.access, await read_pods(node)))
 
 
-async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]]) -> T:
+async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]], *, may_rejoin: bool = True) -> T:
     """Stop a node, run `work` and return its result. The node is started again even if `work` fails.
 
-    If the node was ready before, wait until it is working again. Workloads with no replicas are left alone. May raise
-    NodeStartedExternally, BevelError, ApiError or any error from `work`.
+    If the node was ready before, wait until it is working again, or only until it is ready if it cannot rejoin the others.
+    Workloads with no replicas are left alone. May raise NodeStartedExternally, BevelError, ApiError or any error from `work`.
     """
     was_ready = _are_ready(node, await read_pods(node))
     try:
@@ -76,7 +77,7 @@ async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]]) ->
     finally:
         await start_node(node)
     if was_ready:
-        await wait_until_working(node)
+        await wait_until_working(node if may_rejoin else replace(node, chart=""))
     return result
 
 
@@ -124,7 +125,7 @@ async def wait_until_working(
                 pods = await _wait_for_pods(node, lambda pods: _are_ready(node, pods, former_uids))
                 ready_since = min(ready_since, loop.time())
                 new_pods = [pod for pod in pods if is_ready(pod) and pod.uid not in former_uids]
-                if all([await evaluate_pod(node, pod, loop.time() - ready_since) == "working" for pod in new_pods]):
+                if all([await has_started(node, pod, loop.time() - ready_since) for pod in new_pods]):
                     return
                 if tracker.record(loop.time(), await _read_rebuilds(node, new_pods)):
                     limit.reschedule(loop.time() + seconds)

@@ -1,7 +1,7 @@
-"""Identify a node's pods and evaluate whether they are working.
+"""Identify a node's pods, and tell when they have finished starting.
 
-`evaluate_pod` is used both to decide whether a node may be stopped and to wait for a node after a restart, so all commands
-require the same evidence before they stop the next node.
+A command waits for `has_started` after each restart. Whether the node then counts towards a quorum is up to the judge
+(see `node_states`).
 """
 
 from __future__ import annotations
@@ -12,25 +12,21 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.nodes.node_queries import query_process
 from bevel_tui.clusters.nodes.node_roles import STARTUP_LOG_TIMEOUT, read_rebuild, reports_consensus, reports_start
 from bevel_tui.network.model import Network
-from bevel_tui.network.stop_rule import State
 from bevel_tui.plan.observed.node_roles import find_consensus_container, find_endorser
 from bevel_tui.platforms.common.checks import LedgerRebuild
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import Object, Pod
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.tasks import gather_all
 
 
 @dataclass(frozen=True, slots=True)
 class NodePods:
     """Identifies the pods of a node. `replicas` maps each workload to its number of pods.
 
-    If `network` is set, the node counts as working only if it responds and participates in the ledger. Otherwise, ready
-    pods are enough.
+    Without `network` and `chart`, the node has started as soon as its pods are ready.
     """
 
     access: ConnectedCluster
@@ -78,18 +74,13 @@ def is_ready(pod: Pod) -> bool:
     return pod.is_ready and not pod.is_being_deleted
 
 
-async def evaluate_pod(node: NodePods, pod: Object, waited: float | None = None) -> State:
-    """Return a pod's state. It is working if it is ready, none of its processes is hung, and it has logged its startup.
+async def has_started(node: NodePods, pod: Object, waited: float | None = None) -> bool:
+    """Return whether a pod is ready, has logged its startup, and is not rebuilding its ledger.
 
     If the caller replaced the pod, `waited` is the number of seconds since the pod became ready. May raise ApiError.
     """
     pod = Pod(pod)
-    if not is_ready(pod):
-        return "down"
-    has_started = await _has_started(node, pod, waited) and await find_pod_rebuild(node, pod) is None
-    if (has_started or waited is None) and await _has_hung_process(node, pod):
-        return "down"
-    return "working" if has_started else "unknown"
+    return is_ready(pod) and await _has_logged_start(node, pod, waited) and await find_pod_rebuild(node, pod) is None
 
 
 async def find_pod_rebuild(node: NodePods, pod: Pod) -> LedgerRebuild | None:
@@ -98,7 +89,7 @@ async def find_pod_rebuild(node: NodePods, pod: Pod) -> LedgerRebuild | None:
     return await read_rebuild(node.access.client, pod, recovery)
 
 
-async def _has_started(node: NodePods, pod: Pod, waited: float | None) -> bool:
+async def _has_logged_start(node: NodePods, pod: Pod, waited: float | None) -> bool:
     """Return whether the pod's node has joined the ledger, which happens some time after the pod becomes ready.
 
     A pod that has been ready for a long time is assumed to have joined, because its log may no longer include the
@@ -125,17 +116,3 @@ def _is_companion(node: NodePods, pod: Pod) -> bool:
     if program is None or len(node.replicas) == 1:
         return False
     return pod.owner.kind != program.kind or not re.fullmatch(program.workload, pod.owner.name)
-
-
-async def _has_hung_process(node: NodePods, pod: Pod) -> bool:
-    client = node.access.client
-    network = node.network
-    if network is None or _is_companion(node, pod):
-        return False
-    metrics = platform(network.platform.type).checks().node_metrics(network)
-    if metrics is None:
-        return False
-    programs = metrics.list_programs(node.role, [container.name for container in pod.pod_spec.containers])
-    seconds = network.probe.timeout
-    replies = await gather_all(query_process(client, node.namespace, pod.name, one, seconds) for one in programs)
-    return any(reply.state == "silent" for reply in replies)

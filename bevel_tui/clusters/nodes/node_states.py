@@ -1,79 +1,186 @@
-"""Determine whether ledger nodes are working.
+"""Collect the evidence about a ledger's nodes for a command that stops them, and ask the judge.
 
-Nodes are queried in their pods if this operator has access to them, and through their endpoints otherwise.
+The snapshot has only the pods and one response from each node, so it needs no more than permission to list pods, and is
+fast enough to take before every stop. Nodes whose pods cannot be read are probed at their endpoints.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+import asyncio
+import time
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
+from functools import cached_property
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_control import read_pods
-from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod, is_ready
-from bevel_tui.clusters.nodes.node_queries import read_figures
+from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
+from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, read_figures, sample_nodes
 from bevel_tui.clusters.nodes.node_roles import count_led_channels
+from bevel_tui.diagnosis.health.evaluate import judge_snapshot
+from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
+from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health, NodeCode, Participation, QuorumCount, Verdict
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states
 from bevel_tui.network.model import Network
-from bevel_tui.network.stop_rule import State
+from bevel_tui.network.save import dump
+from bevel_tui.network.services import list_ledger_nodes
+from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.network_facts import describe_network
 from bevel_tui.plan.observed.node_roles import find_consensus_container, list_consensus_sets
-from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.objects import Pod
-from bevel_tui.records.snapshot import LedgerMetrics
-from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep
+from bevel_tui.records.objects import Object
+from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, ListedVoters, NetworkFacts, Snapshot
+from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep, Step
 from bevel_tui.tasks import gather_all
 
 #: suffixes of the check codes that mean the gateway responded but its backend is not running
 _WITHOUT_BACKEND = ("-backend", "-closed")
+#: the verdicts on a node that the other nodes' responses would not change
+_PLAIN_CODES: frozenset[NodeCode] = frozenset({"working", "down", "not-installed", "starting"})
+#: seconds between the readings of a halted ledger, and for how long a simulated one is observed
+_POLL_INTERVAL = 1.0
+_SIMULATED_HALT_SECONDS = 2.0
+#: the most seconds to wait for the voters of a halted ledger to finish starting
+_START_SECONDS = 60.0
 
 
-@dataclass(frozen=True, slots=True)
 class NodeReader:
-    """Reads the state of a network's nodes.
+    """Reads a network's nodes. `steps` must include the releases of all nodes, and `clusters` the open connections."""
 
-    `steps` maps node IDs to releases, and `clusters` holds the open connections.
-    """
+    def __init__(self, network: Network, steps: Iterable[Step], clusters: Mapping[str, ConnectedCluster]) -> None:
+        self.network = network
+        self.clusters = clusters
+        self._plan = Plan(network.name, network.platform.type, "", tuple({step.id: step for step in steps}.values()))
+        self.steps = {step.id: step for step in self._plan.steps if isinstance(step, ReleaseStep)}
+        self._checks = platform(network.platform.type).checks()
+        self._metrics = self._checks.node_metrics(network)
+        self._answers = NO_ANSWERS
+        #: for each halted channel, its height and the event loop time at which it was first seen at that height
+        self._halts: dict[str, tuple[int | None, float]] = {}
+        #: whether a chain has advanced while its blocks seemed overdue, as they do if this machine's clock is ahead
+        self.is_clock_suspect = False
 
-    network: Network
-    steps: Mapping[str, ReleaseStep]
-    clusters: Mapping[str, ConnectedCluster]
+    @cached_property
+    def _facts(self) -> NetworkFacts:
+        facts = describe_network(self.network, dump(self.network), self._plan, None)
+        # Another operator's node is down like any other if its pods can be listed and there are none.
+        return replace(facts, steps=tuple(replace(step, managed=True) for step in facts.steps))
 
-    async def read_states(self, nodes: Iterable[LedgerNode]) -> dict[LedgerNode, State]:
-        """Return the state of each node. Other operators' nodes are omitted if there is no way to query them."""
-        by_namespace: dict[tuple[str, str], list[LedgerNode]] = {}
-        for node in nodes:
-            by_namespace.setdefault((node.cluster, node.namespace), []).append(node)
-        parts = await gather_all(map(self._read_namespace, by_namespace.values()))
-        return {node: state for part in parts for node, state in part.items()}
+    async def judge_nodes(
+        self, nodes: Collection[LedgerNode], services: Sequence[Service], voters: Sequence[ListedVoters] = ()
+    ) -> Health:
+        """Return the judge's verdict on `nodes`, as parts of `services`. The others are only queried in case of doubt.
 
-    async def _read_namespace(self, nodes: Sequence[LedgerNode]) -> dict[LedgerNode, State]:
-        access = self.clusters.get(nodes[0].cluster)
-        if access is not None:
-            try:
-                pods = [Pod(pod) for pod in await access.client.list("v1", "Pod", nodes[0].namespace)]
-                states = await gather_all(self._evaluate_workloads(access, node, pods) for node in nodes)
-                return dict(zip(nodes, states, strict=True))
-            except ApiError:
-                pass  # the endpoints may still respond
-        nodes = [node for node in nodes if node.managed or self._list_endpoints(node)]
-        return dict(zip(nodes, map(_evaluate_probe_results, await gather_all(map(self._ask, nodes))), strict=True))
-
-    async def _evaluate_workloads(self, access: ConnectedCluster, node: LedgerNode, pods: Sequence[Pod]) -> State:
-        """Return the state of the node's first workload that is not working, or "working" if they all are.
-
-        `pods` are all the pods in the namespace. May raise ApiError.
+        Voters that run but don't order transactions may all be restarted at once. Such a halt is therefore observed
+        until it has outlasted an election and a block period.
         """
+        known = tuple(dict.fromkeys((*list_ledger_nodes(self.network), *nodes)))
+        shape = LedgerShape(known, tuple(services), self._metrics, self.network, bool(self._checks.round_timers))
+        facts = replace(self._facts, voters=tuple(voters))
+        loop = asyncio.get_running_loop()
+        deadline = loop.time() + _START_SECONDS + self._measure_halt_limit()
+        others = {node for node in known if node.id in self.steps}
+        previous = None
+        while True:
+            health = await self._judge_once(shape, facts, nodes, previous)
+            is_plain = all(health.verdict.find(node).code in _PLAIN_CODES for node in nodes)
+            if not is_plain and not others <= set(nodes):
+                nodes = {*nodes, *others}
+                continue
+            doubts = [self._is_halt_unconfirmed(health, count) for count in health.quorums]
+            if not any(doubts) or loop.time() >= deadline:
+                return health
+            previous = health.verdict
+            await asyncio.sleep(_POLL_INTERVAL)
+
+    def _measure_halt_limit(self) -> float:
+        if all(access.simulation is not None for access in self.clusters.values()):
+            return _SIMULATED_HALT_SECONDS
+        return max(ELECTION_SECONDS, (self._metrics.block_period if self._metrics else 0.0) + LATENESS)
+
+    def _is_halt_unconfirmed(self, health: Health, count: QuorumCount) -> bool:
+        """Record a halt of voters that are enough for a quorum, and return whether it must be observed for longer."""
+        channel = count.service.channel
+        responding = [state for state in health.nodes if state.find_figures(channel)]
+        voters = [state for state in responding if state.node in count.service.quorum.parts]
+        if count.service.kind != "consensus" or not voters or self.is_clock_suspect:
+            return False
+        if count.answer == "yes" or not count.service.quorum.is_met({state.node for state in voters}):
+            self._halts.pop(channel, None)
+            return False
+        now = asyncio.get_running_loop().time()
+        height, since = self._halts.setdefault(channel, (count.height, now))
+        if count.height != height:
+            self._halts[channel] = (count.height, now)
+            self.is_clock_suspect = count.answer == "no" and count.block_time is not None
+            return not self.is_clock_suspect
+        return now - since < self._measure_halt_limit() or any(state.settled > time.time() for state in voters)
+
+    async def _judge_once(
+        self, shape: LedgerShape, facts: NetworkFacts, nodes: Collection[LedgerNode], previous: Verdict | None
+    ) -> Health:
+        clusters = await gather_all(self._read_cluster(name, nodes) for name in self.clusters)
+        snapshot = Snapshot(time.time(), tuple(filter(None, clusters)), (facts,))
+        states = [state for state in list_node_states(snapshot, facts, shape) if state.node in nodes]
+        unseen = [state.node for state in states if state.state == "unseen"]
+        clients = {name: access.client for name, access in self.clusters.items()}
+        answers = await sample_nodes([state for state in states if state.pod], facts, clients, self._answers)
+        self._answers = answers
+        probes = dict(zip(unseen, await gather_all(map(self._ask, unseen)), strict=True))
+        passed = tuple(result for results in probes.values() for result in results if result.status == "ok")
+        snapshot = replace(snapshot, answers=answers.answers, ledgers=answers.figures, checks=passed)
+        testimony = {}
+        for node, results in probes.items():
+            testimony |= _interpret_probes(node, results)
+        ready = [one for one in list_node_states(snapshot, facts, shape) if one.node in nodes and one.state == "ready"]
+        for state, is_starting in zip(
+            ready, await gather_all(self._is_starting(snapshot, one) for one in ready), strict=True
+        ):
+            if is_starting:
+                testimony[state.node] = Participation("unknown", "starting", f"{state.node} is starting")
+        return judge_snapshot(snapshot, facts, shape, previous, testimony)
+
+    async def _read_cluster(self, name: str, nodes: Collection[LedgerNode]) -> ClusterSnapshot | None:
+        """Return the pods in the nodes' namespaces, or None if none of them can be read."""
+        access = self.clusters[name]
+
+        async def list_pods(namespace: str) -> Sequence[Object] | None:
+            try:
+                return await access.client.list("v1", "Pod", namespace)
+            except ApiError:
+                return None  # the endpoints may still respond
+
+        namespaces = sorted({node.namespace for node in nodes if node.cluster == name})
+        listed = zip(namespaces, await gather_all(map(list_pods, namespaces)), strict=True)
+        readable = {namespace: pods for namespace, pods in listed if pods is not None}
+        if not readable:
+            return None
+        objects = {"Pod": tuple(pod for pods in readable.values() for pod in pods)}
+        is_simulated = access.simulation is not None
+        return ClusterSnapshot(name, time.time(), objects, simulated=is_simulated, namespaces=tuple(readable))
+
+    async def _is_starting(self, snapshot: Snapshot, state: NodeState) -> bool:
+        """Return whether a ready node has yet to log its start. A voter's metrics say more, once it has settled."""
+        node = state.node
+        cluster = snapshot.cluster(state.cluster)
+        pod = cluster.find("Pod", node.namespace, state.pod) if cluster else None
+        if pod is None or (node.role in VOTER_ROLES and state.figures and state.settled <= snapshot.taken):
+            return False
         step = self.steps[node.id]
-        for workload in list_workloads(step):
-            own = NodePods.of_release(access, self.network, step, [workload], node.role)
-            pod = next((pod for pod in pods if is_ready(pod) and own.owns(pod)), None)
-            state: State = "down" if pod is None else await evaluate_pod(own, pod)
-            if state != "working":
-                return state
-        return "working"
+        own = NodePods.of_release(self.clusters[node.cluster], self.network, step, list_workloads(step)[:1], node.role)
+        try:
+            return not await has_started(own, pod)
+        except ApiError:
+            return True
+
+    def can_query(self, node: LedgerNode) -> bool:
+        """Return whether there is any way to learn about a node whose pods cannot be read."""
+        return node.managed or (node.id in self.steps and bool(self._list_endpoints(node)))
 
     async def count_led_channels(self, node: LedgerNode) -> int:
         """Return the number of channels that a node leads, or 0 if that cannot be determined."""
@@ -105,7 +212,7 @@ class NodeReader:
 
         Return nothing if neither responds.
         """
-        metrics = platform(self.network.platform.type).checks().node_metrics(self.network)
+        metrics = self._metrics
         if metrics is None:
             return ()
         access = self.clusters.get(node.cluster)
@@ -134,12 +241,11 @@ class NodeReader:
         from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
         from bevel_tui.reachability.checks import check_cluster
 
-        endpoints = self._list_endpoints(node)
+        endpoints = self._list_endpoints(node) if node.id in self.steps else []
         if not endpoints:
             return []
         near = self.clusters.get(node.cluster) or next(iter(self.clusters.values()))
         dialer = await read_dialer(near)
-        checks = platform(self.network.platform.type).checks()
         results = check_cluster(
             node.cluster,
             endpoints,
@@ -149,21 +255,23 @@ class NodeReader:
             resolver=make_resolver(near, self.network, dialer),
             dialer=dialer,
             trust={},
-            probes={**checks.probes, **checks.preliminary_probes},
+            probes={**self._checks.probes, **self._checks.preliminary_probes},
             timeout=self.network.probe.timeout,
             foreign=True,
         )
         return [result async for result in results]
 
 
-def _evaluate_probe_results(results: Sequence[CheckResult]) -> State:
-    """Derive a node's state from probe results.
+def _interpret_probes(node: LedgerNode, results: Sequence[CheckResult]) -> dict[LedgerNode, Participation]:
+    """Return what the probes show about a node, if anything.
 
     A successful connection is not enough, because the gateway accepts connections even if the node is down.
     """
     if any((result.code or "").endswith(_WITHOUT_BACKEND) for result in results):
-        return "down"
-    return "working" if any((result.id, result.status) == ("protocol", "ok") for result in results) else "unknown"
+        return {node: Participation("no", "down", f"{node} is down")}
+    if any((result.id, result.status) == ("protocol", "ok") for result in results):
+        return {node: Participation("yes", "working")}
+    return {}
 
 
 def list_workloads(step: ReleaseStep) -> list[ObjectRef]:

@@ -21,7 +21,7 @@ from bevel_tui.clusters.nodes.node_control import (
     wait_until_working,
 )
 from bevel_tui.clusters.nodes.node_pods import NodePods
-from bevel_tui.clusters.nodes.node_stops import NodeStops
+from bevel_tui.clusters.nodes.node_stops import NodeStops, StopRefusedError
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import volume_snapshots
@@ -78,6 +78,8 @@ _PROGRESS = {
 #: how long to keep trying to start a stopped node while its cluster is not responding, and the pause between tries
 _OUTAGE_SECONDS = 300.0
 _OUTAGE_PAUSE = 5.0
+#: seconds to wait for nodes that were missing before the backup, before skipping the volumes of those that stand in
+_SKIP_SECONDS = 15.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,6 +108,23 @@ class _SavedVolumes:
     error: BevelError | None = None
     #: an error that lists the requested volumes that cannot be saved; the other volumes are kept
     incomplete: BevelError | None = None
+    #: the claims of the nodes that the ledger could not spare, each with the reason
+    skipped: dict[str, StopRefusedError] = field(default_factory=dict)
+
+    def describe_gaps(self) -> BevelError | None:
+        """Return an error that lists every requested volume that was not saved, or None if there is none."""
+        if not self.skipped:
+            return self.incomplete
+        details = list(self.incomplete.details if self.incomplete else ())
+        for claim, refusal in self.skipped.items():
+            details.append(f"{self.namespace}/{claim} is not saved. {refusal.message}")
+        total = len(details) + len(self.volumes)
+        return BevelError(
+            Code.STEP_FAILED,
+            f"The backup of {self.backup.organization} is incomplete: {len(details)} of its {total} volumes cannot be saved.",
+            details=tuple(details),
+            remedy=f"Keep the earlier backups. {next(iter(self.skipped.values())).remedy}",
+        )
 
     @contextmanager
     def record_error(self) -> Iterator[None]:
@@ -164,7 +183,7 @@ async def save(
 
     Errors that affect a single organization are passed to `on_failure`; other errors are raised as BevelError. After
     any error, the affected organizations' files are deleted and their nodes are restarted. If only some claims are
-    missing, the error is passed to `on_failure` and the other volumes are kept.
+    missing, or the ledger cannot spare some nodes, the error is passed to `on_failure` and the other volumes are kept.
     """
     async with open_reachable_clusters(network, kubeconfig) as (clusters, unreachable):
         results = {}
@@ -210,7 +229,7 @@ async def _finish_organizations(
         if result.error is None:
             with result.record_error():
                 await result.wait_for_snapshots(clusters[result.cluster], tell)
-        error = result.error or result.incomplete
+        error = result.error or result.describe_gaps()
         if error:
             if on_failure is None:
                 raise error
@@ -341,14 +360,20 @@ async def _save_node(
     name = f"{node.organization}/{node.release}" if is_ambiguous else node.release
     ledger_node = stops.find_node(node.id)
     if ledger_node and not node.is_stopped:
-        async for report in stops.wait_for_turn(ledger_node, settings.stop_signal.check):
-            settings.tell(report.text)
+        try:
+            async for report in stops.wait_for_turn(ledger_node, settings.stop_signal.check, _SKIP_SECONDS):
+                settings.tell(report.text)
+        except StopRefusedError as refusal:
+            settings.tell(f"{name}: skipping its volumes, because the ledger needs the node")
+            result.skipped |= dict.fromkeys(copy.volumes, refusal)
+            return
+    may_rejoin = ledger_node is None or not stops.was_idle(ledger_node)
     settings.stop_signal.check()
     settings.tell(_PROGRESS[node.is_stopped, bool(copy.snapshot_classes)].format(name=name))
     await _store_stop_tokens(settings.clusters[node.cluster], copy)
     work = _take_snapshots if copy.snapshot_classes else _copy_volumes
     try:
-        await run_while_stopped(settings.find_pods(node), partial(work, settings, copy, result))
+        await run_while_stopped(settings.find_pods(node), partial(work, settings, copy, result), may_rejoin=may_rejoin)
     except NodeStartedExternally as pod:
         raise BevelError(
             Code.STEP_FAILED,
@@ -360,6 +385,8 @@ async def _save_node(
         if error.is_transient and not node.is_stopped:
             await _start_after_outage(settings, node)
         raise
+    finally:
+        stops.end_stop(node.id)
     if not node.is_stopped:
         stops.record_node_return(node.id)
         settings.tell(f"{name}: running again")

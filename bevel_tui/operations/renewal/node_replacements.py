@@ -1,6 +1,6 @@
 """Restart the nodes whose certificates are due, when `network.stop_rule` allows them to be stopped.
 
-Each node gets its new certificates and is restarted. As after any restart, `evaluate_pod` checks whether the node is
+Each node gets its new certificates and is restarted. As after any restart, `has_started` checks whether the node is
 healthy. A Job then checks that the node serves its new certificate and still has its channels, because those checks
 require the organization's keys. If a check fails, the old certificates are restored.
 """
@@ -152,8 +152,12 @@ async def _replace_in_turn(
                 yield org.report("due", identity, stop_report.text)
             else:
                 remarks.append(stop_report.text)
-    async for report in replace_node(org, identity, " ".join(remarks)):
-        yield report
+    try:
+        async for report in replace_node(org, identity, " ".join(remarks)):
+            yield report
+    finally:
+        if node is not None:
+            stops.end_stop(node.id)
     if node is not None:
         stops.record_node_return(node.id)
 

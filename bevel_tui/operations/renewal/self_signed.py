@@ -167,6 +167,8 @@ async def restart_certificate_users(
                     else:
                         remarks.append(stop_report.text)
             await replace_pod(access, namespace, name)
+            if node:
+                stops.end_stop(node.id)
             yield report.model_copy(update={"text": " ".join(remarks)})
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.nodes.node_pods import evaluate_pod
+from bevel_tui.clusters.nodes.node_pods import has_started
 from bevel_tui.clusters.nodes.node_stops import PEER_SETTLE_SECONDS
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.load import parse
@@ -108,12 +108,12 @@ async def test_only_peers_of_organizations_restart_in_turn(tmp_path, monkeypatch
 
     async def starts_late(node, pod, waited):  # a simulated peer needs no database, so it starts at once
         if node.role != "peer":
-            return await evaluate_pod(node, pod, waited)
+            return await has_started(node, pod, waited)
         asked_namespaces.append(pod["metadata"]["namespace"])
         asked_times.append(time.monotonic())
-        return "working" if asked_namespaces.count(asked_namespaces[-1]) > 1 else "unknown"
+        return asked_namespaces.count(asked_namespaces[-1]) > 1
 
-    monkeypatch.setattr("bevel_tui.operations.deploy.install.release_step.evaluate_pod", starts_late)
+    monkeypatch.setattr("bevel_tui.operations.deploy.install.release_step.has_started", starts_late)
     text = Path("presets/fabric-two-clusters.yaml").read_text()
     text = text.replace("orderers: 3", "orderers: 1").replace("peers: 2", "peers: 1")
     before, after = (parse(text.replace("platform:\n", start, 1)) for start in UPGRADES["fabric-one-cluster"])

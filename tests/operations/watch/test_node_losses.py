@@ -7,7 +7,8 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.diagnosis.relations.node_losses import Restart, evaluate_restart, list_node_losses
+from bevel_tui.diagnosis.health.node_losses import list_node_losses
+from bevel_tui.diagnosis.health.stop_states import Restart, evaluate_restart
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.plan.planned_pods import make_network

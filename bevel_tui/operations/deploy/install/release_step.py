@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.clusters.nodes.node_control import read_pods
-from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod
+from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.operations.deploy.install.apply_release import apply_release
 from bevel_tui.operations.deploy.install.begin_catch_up import begin_catch_up
@@ -56,7 +56,11 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
     `budget` is in seconds. Raises ApiError or BevelError.
     """
     async with run_tasks(follow_nodes(ctx)):
-        return await _apply_decision(ctx, step, hold, budget)
+        try:
+            return await _apply_decision(ctx, step, hold, budget)
+        finally:
+            if ctx.schedule.stops is not None:
+                ctx.schedule.stops.end_stop(step.id)
 
 
 async def _apply_decision(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: float | None) -> Result:
@@ -232,7 +236,7 @@ async def _list_starting_pods(
     # List the pods directly, because the pod watch can lag behind the StatefulSet watch.
     new_pods = [pod for pod in map(Pod, await read_pods(node)) if pod.uid not in old_uids]
     waited = asyncio.get_running_loop().time() - started
-    return unready or [pod.name for pod in new_pods if await evaluate_pod(node, pod, waited) != "working"]
+    return unready or [pod.name for pod in new_pods if not await has_started(node, pod, waited)]
 
 
 def _list_unready_pods(running: ObservedState, step: ReleaseStep, sets: Iterable[ObjectRef]) -> list[str]:

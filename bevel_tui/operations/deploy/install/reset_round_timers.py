@@ -8,7 +8,7 @@ needs new blocks. In this case, the run already knows that quorum was lost, so i
 from __future__ import annotations
 
 from bevel_tui.clusters.nodes.node_control import read_pods
-from bevel_tui.clusters.nodes.node_pods import evaluate_pod
+from bevel_tui.clusters.nodes.node_pods import has_started
 from bevel_tui.operations.deploy.probe.round_timeouts import (
     describe_validator,
     list_validators,
@@ -40,7 +40,7 @@ async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
         return None
 
     async def has_blocks() -> bool:
-        return any(await gather_all(_is_working(ctx, node) for node in returned))
+        return any(await gather_all(_has_logged_block(ctx, node) for node in returned))
 
     had_lost_quorum = 0 < len(validators) - len(returned) < timers.needed_validators
     if not had_lost_quorum or await wait_until(ctx, has_blocks, timers.pause):
@@ -53,7 +53,7 @@ async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
     )
 
 
-async def _is_working(ctx: RunContext, validator: ReleaseStep) -> bool:
+async def _has_logged_block(ctx: RunContext, validator: ReleaseStep) -> bool:
     """Return whether a newly started validator has received or produced a block."""
     node = describe_validator(ctx, validator)
-    return "working" in [await evaluate_pod(node, pod, waited=0.0) for pod in await read_pods(node)]
+    return any([await has_started(node, pod, waited=0.0) for pod in await read_pods(node)])

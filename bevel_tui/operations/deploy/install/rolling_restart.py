@@ -38,15 +38,15 @@ async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
     if not changing and not leaving:
         return needs
     steps = (*ctx.proposal.former_steps, *ctx.plan.steps)
-    planned_stops = NodeStops(ctx.network, steps, ctx.clusters)
-    (lanes, down), gone = await gather_or_stop(planned_stops.plan_lanes(stoppable), planned_stops.list_down(leaving))
+    stops = NodeStops(ctx.network, steps, ctx.clusters)
+    (lanes, down), gone = await gather_or_stop(stops.plan_lanes(stoppable), stops.list_down(leaving))
     for lane in lanes:
         if any(node in changing for node in lane):
             needs = _order_lane(ctx, needs, lane, down)
     ctx.schedule.in_turn = frozenset(node.id for node in changing if node not in down)
     blocked_ids = add_dependent_ids(needs, ctx.schedule.in_turn)
-    services = _list_guarded_services(ctx, nodes, leaving, gone, blocked_ids)
-    ctx.schedule.stops = NodeStops(ctx.network, steps, ctx.clusters, services)
+    stops.guard_services(_list_guarded_services(ctx, nodes, leaving, gone, blocked_ids))
+    ctx.schedule.stops = stops
     return needs
 
 
@@ -100,7 +100,7 @@ def _order_lane(ctx: RunContext, needs: Needs, lane: Sequence[LedgerNode], down:
     ctx.schedule.after |= after
     installed = [node for node in first if node.id in installed_ids]
     if turns and installed:
-        text = f"These nodes are down, so they are updated first: {join_names(installed)}. The others restart only while a quorum remains."
+        text = f"These nodes are down or cut off, so they are updated first: {join_names(installed)}. The others restart only while a quorum remains."
         ctx.emit(Notice(level="warning", text=text))
     return needs
 

@@ -1,0 +1,92 @@
+"""Backups and deployments on simulated clusters that a firewall separates."""
+
+import asyncio
+from contextlib import asynccontextmanager
+
+import pyrage
+import pytest
+
+from bevel_tui import api
+from bevel_tui.api.backup_files import BackupOptions, write_backups
+from bevel_tui.clusters.nodes import node_stops
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.operations.backup import save_volumes
+from bevel_tui.records.errors import BevelError
+from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.marks import repeated
+from tests.network.documents import BESU, FABRIC, change, network
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
+
+
+def spread_besu(east, west):
+    counts = [(f"organizations.{n}.besu", {"validators": count, "members": 0}) for n, count in enumerate((east, west))]
+    periods = [("platform.block_period", 1), ("platform.empty_block_period", 2)]
+    return change(BESU, ("gateway", {"type": "haproxy"}), *periods, *counts)
+
+
+def spread_fabric(east, west):
+    counts = [(f"organizations.{n}.fabric", {"orderers": count, "peers": 1}) for n, count in enumerate((east, west))]
+    return change(FABRIC, *counts)
+
+
+@asynccontextmanager
+async def separate_clusters(whole, folder, answer):
+    """Deploy, cut the clusters apart, and yield the run's options once `status` would show that with this answer."""
+    specs, domains = [ClusterSpec(c.context) for c in whole.clusters], [c.domain for c in whole.clusters]
+    async with serve(specs, speed=50, state_dir=folder / "state", domains=domains) as running:
+        options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
+        assert [event async for event in api.deploy(whole, options)][-1].exit_code == 0
+        await activate_fault(running.runtime.world, running.clusters, f"partition:{whole.clusters[1].context}")
+        while True:
+            await asyncio.sleep(2)
+            snapshot = await api.snapshot([whole], kubeconfig=options.kubeconfig, probe=True)
+            health = evaluate_health(snapshot, snapshot.networks[0])
+            if health.is_split and health.quorums[0].answer == answer:
+                break
+        yield options
+
+
+@pytest.mark.parametrize(
+    ("document", "needed", "cut_off"),
+    [
+        (spread_fabric(2, 1), "orderer1", "orderer-carrier-1"),
+        repeated(spread_besu(3, 1), "validator-1", "validator-carrier-1"),
+    ],
+    ids=["fabric", "besu"],
+)
+async def test_a_backup_skips_the_needed_voter_and_saves_the_one_that_is_cut_off(
+    document, needed, cut_off, tmp_path, monkeypatch
+):
+    monkeypatch.setenv("B", "a-long-password")
+    monkeypatch.setattr(save_volumes, "_SKIP_SECONDS", 0.0)
+    whole = network(document)
+    key = str(pyrage.x25519.Identity.generate().to_public())
+    folder = tmp_path / "backup"
+    async with separate_clusters(whole, tmp_path, "yes") as options:
+        backup = BackupOptions(
+            recipients=[key], folder=folder, volumes="copy", releases=(needed, cut_off), kubeconfig=options.kubeconfig
+        )
+        with pytest.raises(BevelError) as raised:
+            await write_backups(whole, backup, Cancellation(), tell=print, warn=print)
+    assert raised.value.exit_code == 1
+    (skipped,) = raised.value.details
+    assert f"{needed}-0 is not saved" in skipped and skipped.endswith(f"carrier/{cut_off} is cut off.")
+    (archive,) = folder.glob("*.tar.gz.age")
+    assert cut_off in archive.name
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("document", [spread_fabric(2, 2), spread_besu(2, 2)], ids=["fabric", "besu"])
+async def test_a_change_reaches_every_voter_while_none_has_a_quorum(document, tmp_path, monkeypatch):
+    monkeypatch.setenv("B", "a-long-password")
+    monkeypatch.setattr(node_stops, "TIMEOUT_SECONDS", 20.0)
+    role = "orderer" if document["platform"]["type"] == "fabric" else "validator"
+    after = network(change(document, ("pods", {"roles": {role: {"labels": {"team": "ledger"}}}})))
+    async with separate_clusters(network(document), tmp_path, "no") as options:
+        events = [event async for event in api.deploy(after, options)]
+    changed = [e.step for e in events if e.type == "step-finished" and e.outcome == "ok" and f"/{role}" in e.step]
+    assert (len(changed), events[-1].exit_code) == (4, 0)
