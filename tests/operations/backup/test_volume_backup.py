@@ -206,8 +206,12 @@ async def test_stopped_orderer_is_saved_and_the_quorum_keeps_running(
                 "orderer2: copying volumes; the node stays stopped"
             ]
             assert (await client.get(stopped))["spec"]["replicas"] == 0
-            with pytest.raises(BevelError, match="needs a quorum of 2 of 3 orderers"):
+            with pytest.raises(BevelError) as raised:
                 await save(running, tmp_path / "second", "orderer1")
+            assert raised.value.details == (
+                f"{SPACE}/datadir-fabric-orderernode-orderer1-0 is not saved. bevel-tui did not stop supplychain/orderer1: "
+                "channel allchannel needs a quorum of 2 of 3 orderers, and supplychain/orderer2 is down.",
+            )
         finally:
             await scale(client, stopped.name, 1)
 
