@@ -25,6 +25,8 @@ def list_repairs(snapshot: Snapshot, about: Subject, kubeconfig: str | None = No
         actions = [action for action in actions if action.kind != "put-back"]
         if "retry-release" not in kinds:
             actions = [*offer_deployment(snapshot, about.cluster, about.namespace, kubeconfig), *actions]
+        if about.kind == "Setting":  # it has no namespace that would tell the cluster's networks apart
+            actions = [action for action in actions if action.network == about.name.partition("/")[0]]
     elif "put-back" in kinds:
         actions = [action for action in actions if action.kind != "retry-release"]
     if isinstance(about, Finding):

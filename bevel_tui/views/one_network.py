@@ -30,7 +30,7 @@ def select_network(snapshot: Snapshot, diagnosis: Diagnosis, name: str | None) -
         checks=_select_checks(snapshot, networks[0].name, other_hosts),
         ledgers=tuple(figures for figures in snapshot.ledgers if figures.network in {"", name}),
     )
-    return selection, _select_findings(diagnosis, other_places, other_hosts)
+    return selection, _select_findings(diagnosis, networks[0].name, other_places, other_hosts)
 
 
 def find_network_name(snapshot: Snapshot, cluster: str, namespace: str | None) -> str | None:
@@ -47,10 +47,12 @@ def _select_checks(snapshot: Snapshot, name: str, other_hosts: set[str]) -> tupl
 
 
 def _select_findings(
-    diagnosis: Diagnosis, other_places: set[tuple[str, str | None]], other_hosts: set[str]
+    diagnosis: Diagnosis, name: str, other_places: set[tuple[str, str | None]], other_hosts: set[str]
 ) -> Diagnosis:
     kept_ids: set[str] = set()
     for finding in diagnosis.findings:
+        if finding.kind == "Setting" and finding.name.partition("/")[0] != name:  # a setting has no namespace
+            continue
         if (finding.cluster, finding.namespace) not in other_places and not _is_about(finding, other_hosts):
             kept_ids.update(cause.id for cause in diagnosis.chain(finding))
     return Diagnosis(findings=tuple(finding for finding in diagnosis.findings if finding.id in kept_ids))

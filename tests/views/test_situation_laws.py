@@ -12,6 +12,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.ledger_configuration import BlockingSetting, LedgerChange, LedgerConfiguration, SettingChange
 from bevel_tui.records.snapshot_file import from_tree, load
 from bevel_tui.views.dashboard.changes import ChangeHistory
 from bevel_tui.views.dashboard.incident_lines import draw_meters
@@ -105,7 +106,7 @@ def check_history(snapshot, diagnosis, situations, headline):
     history = ChangeHistory()
     history.record(snapshot, situations)
     entries = list(history.entries)
-    states = [entry.state for entry in entries if not entry.about.cluster and entry.state != "running"]
+    states = [entry.state for entry in entries if not entry.about.cluster and entry.state not in ("running", "info")]
     assert states == ["failed"] * ("DOWN" in headline) + ["warning"] * ("DEGRADED" in headline)
     history.record(snapshot, evaluate_situations(snapshot, diagnosis, situations))
     assert list(history.entries) == entries
@@ -195,3 +196,22 @@ def test_an_outage_does_not_mark_another_network_in_the_same_clusters():
     assert not situations["coin"].has_incident
     drawing = describe_snapshot(snapshot, overview(snapshot, diagnosis), situations)
     assert [box.name for one in drawing.clusters for box in one.organizations if box.state == "failed"] == ["carrier"]
+
+
+def test_a_channels_setting_is_the_cause_and_marks_no_node_as_failed():
+    snapshot = take(describe(*TWO), HEALTHY)
+    timeout = SettingChange("Orderer/BatchTimeout", "batch timeout", "500ms", "500m", ("order",))
+    configuration = LedgerConfiguration(
+        next(figures.channel for figures in snapshot.ledgers),
+        changes=(LedgerChange((timeout,), 412, snapshot.taken - 240, ("maker", "carrier")),),
+        blocking=(BlockingSetting(timeout.field, "order", "Blocks take too long"),),
+    )
+    answers = tuple(replace(answer, configurations=(configuration,)) for answer in snapshot.answers)
+    snapshot = replace(snapshot, answers=answers)
+    situation = check_agreement(snapshot)
+    assert situation.state.name == "down"
+    assert [root.code for chain in situation.causes for root in chain.roots] == ["LEDGER-SETTING"]
+    assert {node.mark for node in situation.nodes} <= {"ok", "affected"}
+    history = ChangeHistory()
+    history.record(snapshot, {situation.network: situation})
+    assert snapshot.taken - 240 in [entry.time for entry in history.entries]

@@ -87,7 +87,10 @@ def _describe_scope(snapshot: Snapshot) -> Iterator[str]:
     for network in snapshot.networks:
         organizations = ", ".join(f"{name} in {cluster}" for name, cluster in network.organizations.items())
         yield f"network {network.name} ({network.platform}): {organizations}"
-        yield f"ledger of {network.name}: {evaluate_health(snapshot, network).sentence}"
+        health = evaluate_health(snapshot, network)
+        yield f"ledger of {network.name}: {health.sentence}"
+        if health.untested:
+            yield f"not tested on {network.name}: {'; '.join(health.untested)}"
     for cluster in snapshot.clusters:
         unread = f"; not read: {', '.join(cluster.unreadable)}" if cluster.unreadable else ""
         yield f"cluster {cluster.cluster}: {cluster.access.state}, Kubernetes {cluster.access.version or 'unknown'}{unread}"

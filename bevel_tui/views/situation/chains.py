@@ -118,7 +118,7 @@ def _follow_cause(
     if has_symptom and not (is_repetition and any(node.is_cause and node.has_ready_pod for node in nodes)):
         yield _describe_nodes(snapshot, nodes, [one for one in symptoms if one not in effects])
     needed = {str(state.node) for state in health.nodes if state not in health.tolerated}
-    reaches_ledger = any(finding.kind == "Ledger" for finding in (root, *consequences))
+    reaches_ledger = any(finding.kind in ("Ledger", "Setting") for finding in (root, *consequences))
     is_harmful = reaches_ledger or any(node.name in needed for node in nodes)
     is_harmless = health.answer == "yes" and not health.blocked
     closed = list_closed_clusters(situation.places)
