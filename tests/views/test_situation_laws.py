@@ -211,7 +211,7 @@ def test_a_channels_setting_is_the_cause_and_marks_no_node_as_failed():
     situation = check_agreement(snapshot)
     assert situation.state.name == "down"
     assert [root.code for chain in situation.causes for root in chain.roots] == ["LEDGER-SETTING"]
-    assert {node.mark for node in situation.nodes} <= {"ok", "affected"}
+    assert {node.mark for node in situation.nodes if node.role in ("peer", "orderer")} == {"ok"}
     history = ChangeHistory()
     history.record(snapshot, {situation.network: situation})
     assert snapshot.taken - 240 in [entry.time for entry in history.entries]
