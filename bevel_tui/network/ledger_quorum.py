@@ -45,13 +45,13 @@ def apply_voter_list(
     guesses = _guess_voters(voters, owners, keyless, states)
     owners |= guesses
     outsiders = {
-        key: _make_outsider(service, name or key)
+        key: _make_listed_voter(service, name or key)
         for key, name in voters.names.items()
         if voters.reports_outsiders and key not in owners and name.partition(".")[0] not in voters.departed
     }
     learned: States = dict.fromkeys(outsiders.values(), "unknown")
     for key, node in (guesses | outsiders).items():
-        listed_state = states.get(_make_outsider(service, voters.names[key] or key), "unknown")
+        listed_state = states.get(_make_listed_voter(service, voters.names[key] or key), "unknown")
         if listed_state in IDLE_STATES:  # the blocks show that the key's owner misses its turns, whoever that is
             learned[node] = listed_state
         elif voters.connected is None or states.get(node) in IDLE_STATES:
@@ -102,15 +102,20 @@ def _guess_voters(
     return guesses
 
 
-def _make_outsider(service: Service, name: str) -> LedgerNode:
+def _make_listed_voter(service: Service, name: str) -> LedgerNode:
     role = next((node.role for node in service.quorum.list_nodes()), "validator")
-    # the channel takes the place of the namespace, because a voter can be active on only some of its channels
-    return LedgerNode("", "", service.channel, name, role, managed=False)
+    return make_outsider(name, service.channel, role)
+
+
+def make_outsider(name: str, channel: str = "", role: str = "validator") -> LedgerNode:
+    """Return the node for a voter that the ledger lists under `name`, but that is not in the preset."""
+    # The channel takes the place of the namespace, because a voter can be active on only some of its channels.
+    return LedgerNode("", "", channel, name, role, managed=False)
 
 
 def add_unnamed_consenters(service: Service, size: int, known_count: int) -> tuple[Service, States]:
     """Extend a service to the `size` that a Raft node reports, for a channel whose configuration cannot be read."""
-    outsiders = [_make_outsider(service, f"consenter {number + 1}") for number in range(known_count, size)]
+    outsiders = [_make_listed_voter(service, f"consenter {number + 1}") for number in range(known_count, size)]
     if not outsiders:
         return service, {}
     quorum = NodeQuorum(count_majority(size), (*service.quorum.parts, *outsiders))

@@ -11,10 +11,10 @@ from dataclasses import dataclass, replace
 from bevel_tui.clusters.kube.job_copies import CONTROLLER_LABELS
 from bevel_tui.diagnosis.finding import find_access
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.stop_states import evaluate_restart
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.diagnosis.refused_deployments import explain_refusal, list_deploy_refusals
 from bevel_tui.diagnosis.relations.network_presence import find_deployed, list_observed_steps
-from bevel_tui.diagnosis.relations.node_losses import evaluate_restart
 from bevel_tui.diagnosis.rules.dependencies import list_missing
 from bevel_tui.diagnosis.rules.manual_changes import find_consuming_pods
 from bevel_tui.operations.watch.release_and_vault_details import list_revisions
