@@ -260,3 +260,11 @@ async def test_a_child_zone_on_its_parents_servers_is_found_after_the_parent(nam
             server.zone("east.example.test", "* 60 IN A 192.0.2.7\n")
         assert (await resolver.lookup("www.example.test")).zone.name == "example.test"
         assert (await resolver.lookup("rpc.east.example.test")).zone.name == "east.example.test"
+
+
+async def test_names_do_not_take_turns_waiting_for_a_failing_resolver(name_server):
+    recursive = await name_server(recursive=True)
+    resolver = Resolver(Dialer(), recursive=(Server.parse(recursive.where),), timeout=5.0)
+    zones = await gather_or_stop(*(resolver.zone(f"node-{number}.example.test") for number in range(4)))
+    assert {zone.code for zone in zones} == {"dns-no-resolver"}
+    assert [kind for _, kind, *_ in recursive.asked] == ["NS", "SOA", *["NS"] * 3, *["SOA"] * 3]

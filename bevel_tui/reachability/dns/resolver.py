@@ -59,7 +59,8 @@ class Resolver:
     pods: PodNames | None = None
     _zones: dict[str, Zone] = field(default_factory=dict)
     _walked: dict[str, Zone] = field(default_factory=dict)
-    _first: asyncio.Lock = field(default_factory=asyncio.Lock)
+    #: one event for each zone search in progress, oldest first
+    _searches: list[asyncio.Event] = field(default_factory=list)
 
     @classmethod
     def choose(
@@ -210,11 +211,8 @@ class Resolver:
 
     async def _guess_zone(self, name: str) -> Zone:
         """Return the nearest cached zone above a name. If there is none, find the name's zone."""
-        zone = self._zones.get(name) or self._find_nearest_cached_zone(name)
-        if zone is not None:
-            return zone
-        async with self._first:  # the names that wait here can usually use the zone of the first one
-            return self._find_nearest_cached_zone(name) or await self._remember_zone(name)
+        await self._wait_for_first_search(name)
+        return self._zones.get(name) or self._find_nearest_cached_zone(name) or await self._search_zone(name)
 
     async def _follow_alias(self, alias: Lookup, depth: int) -> Lookup:
         if depth >= _CHAIN:
@@ -267,16 +265,25 @@ class Resolver:
         """
         if self.authorities:
             return Zone(None, self.authorities)
-        known_zone = self._zones.get(name)
-        if known_zone is not None:
-            return known_zone
-        if self._find_nearest_cached_zone(name) is None:
-            async with self._first:
-                return await self._remember_zone(name)
-        return await self._remember_zone(name)
+        await self._wait_for_first_search(name)
+        return self._zones.get(name) or await self._search_zone(name)
 
-    async def _remember_zone(self, name: str) -> Zone:
-        zone = await self._find_zone(name)
+    async def _wait_for_first_search(self, name: str) -> None:
+        """Wait for the oldest search in progress, because its zone probably contains this name too.
+
+        If it fails, the names that waited search concurrently, so that their timeouts do not add up.
+        """
+        if self._searches and name not in self._zones and self._find_nearest_cached_zone(name) is None:
+            await self._searches[0].wait()
+
+    async def _search_zone(self, name: str) -> Zone:
+        finished = asyncio.Event()
+        self._searches.append(finished)
+        try:
+            zone = await self._find_zone(name)
+        finally:
+            self._searches.remove(finished)
+            finished.set()
         if zone.servers:
             self._zones[name] = zone
             if zone.name:
