@@ -4,10 +4,13 @@ from dataclasses import replace
 
 import pytest
 
+from bevel_tui.clusters.nodes.node_samples import needs_election_time
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.client_trials import describe_untested
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_WRITER, ClientTrial, KnownPeer
+from bevel_tui.records.snapshot import LedgerMetrics
 from tests.diagnosis.ledger_snapshots import HEALTHY, JUST_NOW, NOW, TWO, describe, read_line, take
 from tests.diagnosis.request_counters import count, list_roots, write_calls
 
@@ -101,6 +104,16 @@ def test_a_peer_without_its_channel_is_down_as_soon_as_it_starts():
     )
 
 
+@pytest.mark.parametrize(
+    ("log", "code"),
+    [(("ERRO [peer] Initialize -> Failed to load ledger allchannel(EOF)",), "LEDGER-LOAD"), ((), "LEDGER-CHANNEL")],
+)
+def test_the_startup_log_tells_a_broken_ledger_from_a_missing_one(log, code):
+    without_ledger = take(describe(*TWO), lambda node: "up 1" if str(node) == "carrier/peer0" else HEALTHY(node))
+    refusal = replace(SERVED, outcome="refused", reason=NO_CHANNEL, refusals=2, log=log)
+    assert list_roots(ask(refusal, only="carrier", snapshot=without_ledger)) == [(code, "error")]
+
+
 def test_what_was_not_asked_is_named_and_changes_no_verdict():
     snapshot = ask(replace(SERVED, outcome="unasked", detail="you need permission"), only="carrier")
     assert read_line(snapshot)[:2] == ("ok", "yes")
@@ -130,3 +143,14 @@ def test_blocks_with_only_invalid_transactions_are_an_outage(code, answer):
     for peer in ("maker/peer0", "maker/peer1", "carrier/peer0"):
         snapshot = count(snapshot, peer, "", page)
     assert read_line(snapshot)[1] == answer
+
+
+@pytest.mark.parametrize(
+    ("down_count", "known_peers", "is_needed"),
+    [(0, 2, True), (2, 2, False), (0, 0, False)],
+    ids=["unseen voters", "voters are down", "peers are alone"],
+)
+def test_an_election_is_only_awaited_if_nothing_else_settles_it(down_count, known_peers, is_needed):
+    voter = LedgerMetrics("east", "maker", "orderer1", 9, channel="orders", has_leader=False, voters=3)
+    peer = LedgerMetrics("east", "maker", "peer0", 9, known_peers, channel="orders")
+    assert needs_election_time(evaluate_channels([voter, peer])["orders"], down_count) == is_needed

@@ -30,13 +30,13 @@ def test_tiny_deadlines_at_a_changed_node_are_a_failure():
     [
         ({"Aborted": 2}, {}, WELL),
         ({"Aborted": 40, "OK": 1}, {"Aborted": 40, "OK": 1}, WELL),
-        ({"Aborted": 40}, {}, DOUBTED),
+        ({"Aborted": 40}, {}, ("failed", "yes", "carrier")),
         ({"Aborted": 40}, {"OK": 3}, DOUBTED),
         ({"Aborted": 2}, {"Aborted": 2}, ("warning", "unknown", "")),
-        ({"Aborted": 40}, {"Aborted": 40}, ("warning", "unknown", "")),
+        ({"Aborted": 40}, {"Aborted": 40}, ("failed", "no", "")),
     ],
 )
-def test_bad_requests_never_turn_the_ledger_red(carrier, maker, line):
+def test_rejections_are_only_a_fault_if_no_client_succeeds(carrier, maker, line):
     snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", "", write_calls("Endorse", **carrier))
     assert read_line(count(snapshot, "maker/peer0", "", write_calls("Endorse", **maker))) == line
 
@@ -73,15 +73,13 @@ def test_one_client_in_every_pool_is_only_a_doubt():
 
 
 @pytest.mark.parametrize("passed", [20, 0])
-def test_refusals_in_two_organizations_only_raise_doubts(passed):
+def test_refusals_in_two_organizations_are_doubts_while_a_client_succeeds(passed):
     snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
     for node in ("fund/member-fund-1", "bank/validator-1"):
         snapshot = count(snapshot, node, "", write_sends(4, NONCE_TOO_LOW=4))
     snapshot = count(snapshot, "bank/validator-2", "", write_sends(passed))
-    assert [link.is_unconfirmed for link in evaluate_health(snapshot, snapshot.networks[0]).broken_links] == [
-        True,
-        True,
-    ]
+    links = evaluate_health(snapshot, snapshot.networks[0]).broken_links
+    assert [link.is_unconfirmed for link in links] == [passed > 0] * 2
 
 
 def test_a_change_behind_the_second_failing_peer_is_suspected():

@@ -57,6 +57,8 @@ def find_unloaded_channel(state: NodeState) -> BrokenLink | None:
             is_unloaded = has_metrics and figures.peers is None and state.settled <= figures.asked
         if figures.channel and is_unloaded:
             unloaded.append(figures.channel)
+    # without the ledger's height, only the startup log tells this from a channel that the peer has never joined
+    unloaded += (name for name, one in trials.items() if one.log and one.refusals >= _REPEATED and name not in unloaded)
     if not unloaded:
         return None
     reason = f"{state.node} has not loaded channel {join_names(unloaded, most=3)}"

@@ -25,7 +25,7 @@ from bevel_tui.diagnosis.logs.log_lines import WARNING, extract_message, read_le
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.records.client_trials import NO_PLAN, NOT_MEMBER, NOT_WRITER, ClientTrial
+from bevel_tui.records.client_trials import CHANNEL_LOGGER, NO_PLAN, NOT_MEMBER, NOT_WRITER, ClientTrial
 from bevel_tui.records.commands import bevel_tui_command, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.remedy import Basis, Remedy
@@ -118,13 +118,13 @@ def _report_unloaded(snapshot: Snapshot, network: NetworkFacts, links: Sequence[
 
 
 def _find_startup_error(snapshot: Snapshot, link: BrokenLink) -> str:
-    """Return the first error about the channel that the peer has logged, because the later ones follow from it."""
+    """Return the first error that the peer logged when it tried to load the channel."""
     state = link.state
     lines = [line for trial in list_trials(state) if trial.channel in link.channels for line in trial.log]
     cluster = snapshot.cluster(state.cluster)
     lines += cluster.logs.get(f"{state.node.namespace}/{state.pod}/{state.node.release}", ()) if cluster else ()
     for line in map(remove_escape_codes, lines):
-        if read_level(line) < WARNING and link.channels[0] in line:
+        if read_level(line) < WARNING and CHANNEL_LOGGER in line and link.channels[0] in line:
             message = extract_message(split_count(line)[0]).partition(_STACK_TRACE)[0]
             return quote(message + ")" * (message.count("(") > message.count(")")))
     return ""

@@ -28,6 +28,7 @@ from bevel_tui.reachability.protocols.client_certificate import hash_client_cert
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.client_trials import (
+    CHANNEL_LOGGER,
     NO_CHANNEL,
     NO_PLAN,
     NOT_MEMBER,
@@ -214,7 +215,7 @@ class _ChannelClient:
             if trial.channel == self.channel and trial.log:
                 return trial.log
         lines = await self.session.read_startup_log(self.session.node.release)
-        errors = [line for line in lines if " ERRO" in line and self.channel in line]
+        errors = [line for line in lines if " ERRO" in line and CHANNEL_LOGGER in line and self.channel in line]
         return tuple(mask_text(line[:_MAX_LINE_LENGTH]) for line in errors[:_MAX_LOG_LINES])
 
 
