@@ -118,7 +118,7 @@ def test_what_was_not_asked_is_named_and_changes_no_verdict():
     snapshot = ask(replace(SERVED, outcome="unasked", detail="you need permission"), only="carrier")
     assert read_line(snapshot)[:2] == ("ok", "yes")
     nodes = evaluate_health(snapshot, snapshot.networks[0]).nodes
-    assert describe_untested(nodes) == "client requests were not tested for carrier, because you need permission"
+    assert describe_untested(nodes) == "requests as a client of carrier, because you need permission"
 
 
 @pytest.mark.parametrize(

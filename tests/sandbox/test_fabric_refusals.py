@@ -67,5 +67,5 @@ async def test_a_forbidden_secret_means_not_tested(deployed):
         health = await query_nodes_once(watching, deployed.network.name)
     assert health.answer == "yes"
     assert describe_untested(health.nodes) == (
-        "client requests were not tested for carrier, because you need permission to get Secrets in namespace carrier-net"
+        "requests as a client of carrier, because you need permission to get Secrets in namespace carrier-net"
     )

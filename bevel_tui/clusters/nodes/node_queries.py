@@ -37,6 +37,7 @@ from bevel_tui.clusters.nodes.node_sessions import (
     measure_clock_offsets,
     share_resources,
 )
+from bevel_tui.clusters.nodes.unmetered_nodes import ask_nodes_without_metrics
 from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
@@ -168,7 +169,10 @@ async def query_nodes(
     """
     querier = _NodeQuerier.create(network, clients, earlier)
     if querier is None:
-        return NodeAnswers((), await add_block_hashes(snapshot, network, clients, ())) if relays else earlier
+        if not relays:
+            return earlier
+        asked = await ask_nodes_without_metrics(snapshot, network, clients)
+        return NodeAnswers(asked, await add_block_hashes(snapshot, network, clients, ()))
     querier.clock_offsets = measure_clock_offsets(snapshot)
     querier.all_states = list_node_states(snapshot, network)
     states = querier.list_states(snapshot)

@@ -198,7 +198,7 @@ def has_accepted_plans(state: NodeState) -> bool:
 
 
 def describe_untested(states: Sequence[NodeState]) -> str:
-    """Return a clause about the organizations for which no request was made as a client, or an empty string.
+    """Return a phrase to follow "Not tested:" if no request was made for some organizations, or an empty string.
 
     Nodes that do not respond are left out, because they are reported anyway.
     """
@@ -216,8 +216,8 @@ def describe_untested(states: Sequence[NodeState]) -> str:
     untested = {organization: reason for organization, reason in reasons.items() if organization not in tested}
     if untested:
         names = join_names(list(untested), most=3)
-        return f"client requests were not tested for {names}, because {next(iter(untested.values()))}"
+        return f"requests as a client of {names}, because {next(iter(untested.values()))}"
     has_responding_peer = any(state.node.role == "peer" and state.has_answered and state.figures for state in states)
     if has_responding_peer and not tested:
-        return "client requests were not tested, because the snapshot does not include them"
+        return "requests as a client, because the snapshot does not include them"
     return ""
