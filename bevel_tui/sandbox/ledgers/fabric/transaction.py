@@ -8,7 +8,7 @@ from __future__ import annotations
 import base64
 import json
 
-from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.protobuf import encode
 from bevel_tui.records.restricted_job import MARK
 from bevel_tui.records.steps import ObjectRef
@@ -129,7 +129,7 @@ async def _find_authority(context: PodContext, channel: SimulatedChannel, msp: s
     return b""
 
 
-async def _read_authority(client: ClusterClient, namespace: str) -> bytes:
+async def _read_authority(client: KubeClient, namespace: str) -> bytes:
     secret = await client.get(ObjectRef("v1", "Secret", "admin-msp", namespace))
     return base64.b64decode(secret["data"]["tlscacerts"]) if secret else b""
 
