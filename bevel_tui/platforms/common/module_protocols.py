@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.naming import NamedRelease, PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.node_identity import NodeIdentity
+    from bevel_tui.platforms.common.node_questions import NodeSession
     from bevel_tui.platforms.common.peer_lists import PeerListDrift
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
     from bevel_tui.platforms.common.private_stores import PrivateBlock
@@ -243,30 +244,21 @@ class PrivateDataReader(Protocol):
 class HashReader(Protocol):
     """The `hash_reader` module, which reads block hashes from a node's forwarded port, to detect forks.
 
-    Its coroutines raise ProbeError or OSError, or KeyError or ValueError for an unusable Secret or response.
+    Its coroutines raise NotAskedError, ProbeError or OSError, or ValueError for an unusable response.
     """
 
     #: the port to forward, by role
     PORTS: Mapping[str, int]
-    #: None if the node can be queried without credentials
-    IDENTITY: NodeIdentity | None
 
     def count_unconfirmed(self, network: Network) -> int:
         """Return how many of the newest blocks are not final yet."""
         ...
 
-    async def read_height(self, target: Target) -> int | None:
+    async def read_height(self, session: NodeSession) -> int | None:
         """Return the number of a node's latest block. This is only called on platforms without metrics."""
         ...
 
-    async def read_hashes(
-        self,
-        network: Network,
-        node: LedgerNode,
-        secret: Mapping[str, bytes],
-        target: Target,
-        blocks: Sequence[tuple[str, int]],
-    ) -> dict[tuple[str, int], str]:
+    async def read_hashes(self, session: NodeSession, blocks: Sequence[tuple[str, int]]) -> dict[tuple[str, int], str]:
         """Return the hashes in hex by (channel, number), omitting the blocks that the node doesn't return."""
         ...
 
