@@ -128,7 +128,8 @@ async def _read_from_orderer(
 
 async def _deliver_block(session: NodeSession, signer: Signer, channel: str, number: int) -> bytes:
     connection = await connect_node(session)
-    request = make_seek_request(channel, number, signer)  # a configuration block is always sent in full
+    # Although this asks for the header, a configuration block is always sent in full.
+    request = make_seek_request(channel, number, signer, session.read_time())
     return read_bytes(await connection.call(DELIVER["orderer"], request, session.seconds), 2)
 
 
