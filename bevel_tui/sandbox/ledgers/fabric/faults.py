@@ -6,6 +6,7 @@ from functools import partial
 
 from bevel_tui.sandbox.ledgers.fabric.blocks import COUCHDB_PORT
 from bevel_tui.sandbox.ledgers.fabric.outside_changes import change_when_deployed, mistype_batch_timeout, mistype_policy
+from bevel_tui.sandbox.ledgers.fabric.unloaded_fault import UNLOADED_CHANNEL
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from bevel_tui.sandbox.workloads.fault import Fault, make_log_fault
 
@@ -25,6 +26,7 @@ FAULTS: tuple[Fault, ...] = (
         scope="ledger",
         script=partial(change_when_deployed, mistype_policy),
     ),
+    UNLOADED_CHANNEL,
     make_log_fault(
         "ca-missing", "FAB-CA", "a Fabric Job has no CA certificate", "CA certs not found in Kubernetes secret"
     ),
