@@ -6,11 +6,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from bevel_tui.diagnosis.health.chain_validators import Seat, ValidatorSet, find_history, find_validator_set
-from bevel_tui.diagnosis.health.judge.evidence import Obstacle, make_outsider
+from bevel_tui.diagnosis.health.judge.evidence import Obstacle
 from bevel_tui.diagnosis.health.model import Participation
 from bevel_tui.diagnosis.health.waiting_transactions import WaitingGroup, list_untested_parts, list_waiting
 from bevel_tui.diagnosis.relations.clocks import correct_block_age
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.network.ledger_quorum import make_outsider
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.records.snapshot import ListedVoters, Snapshot

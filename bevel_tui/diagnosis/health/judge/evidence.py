@@ -87,9 +87,3 @@ class Evidence:
     def describe_cuts(self, cluster: str = "") -> str:
         """Return a clause about the `cuts` of one cluster, or about all of them."""
         return self.cut_reasons.get(cluster, "the nodes in different clusters are not connected to each other")
-
-
-def make_outsider(name: str, channel: str = "", role: str = "validator") -> LedgerNode:
-    """Return the node for a voter that the ledger lists under `name`, but that is not in the preset."""
-    # The channel takes the place of the namespace, because a voter can be active on only some of its channels.
-    return LedgerNode("", "", channel, name, role, managed=False)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Container, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.health.judge.evidence import Evidence, make_outsider
+from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.judge.nodes import judge_node
 from bevel_tui.diagnosis.health.model import (
     Availability,
@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.health.model import (
     join_node_names,
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.network.ledger_quorum import make_outsider
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service, count_majority
 
 #: the codes of an "unknown" that only means a lack of evidence. With any other code, a fault is suspected.
