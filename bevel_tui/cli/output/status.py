@@ -14,8 +14,8 @@ from bevel_tui.cli.output.ledger_line import describe_ledgers, print_ledger_line
 from bevel_tui.cli.output.status_table import print_clusters, print_organizations
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.diagnosis.health.node_losses import list_node_losses
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
-from bevel_tui.diagnosis.relations.node_losses import list_node_losses
 from bevel_tui.diagnosis.short_findings import split_cause
 from bevel_tui.network.fatal_losses import describe_losses
 from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories

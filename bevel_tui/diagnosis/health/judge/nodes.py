@@ -9,7 +9,15 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
-from bevel_tui.diagnosis.health.model import DISABLING, BrokenLink, Link, NodeCode, Participation, describe_failures
+from bevel_tui.diagnosis.health.model import (
+    DISABLING,
+    Answer,
+    BrokenLink,
+    Link,
+    NodeCode,
+    Participation,
+    describe_failures,
+)
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.records.snapshot import LedgerMetrics
@@ -49,7 +57,7 @@ def _judge_unconfirmed_node(state: NodeState) -> Participation:
 
 def _judge_link(link: BrokenLink) -> Participation:
     if link.link in DISABLING:
-        answer = "unknown" if link.is_unconfirmed else "no"
+        answer: Answer = "unknown" if link.is_unconfirmed else "no"
         return Participation(answer, DISABLING[link.link], link.reason, link.channels, link.contract)
     return Participation("yes", _HINDERING_CODES.get(link.link, "unreachable"), link.reason)
 
