@@ -81,6 +81,14 @@ def orderer_name(network: Network, organization: Organization, index: int) -> st
     return f"orderer-{organization.name}-{index + 1}"
 
 
+def find_node_address(network: Network, organization: Organization, release: str, port: int) -> str:
+    """Return the address at which other organizations reach a node. `port` is the node's own, without a gateway."""
+    namespace = namespace_of(network, organization)
+    if network.gateway.type == "none":
+        return f"{release}.{namespace}:{port}"
+    return f"{release}.{namespace}.{domain_of(network, organization) or namespace}:443"
+
+
 def join_name(peer: str, channel: str) -> str:
     """Return the name of the release that joins a peer to a channel. [fabric-channel-join/templates/configmap.yaml]"""
     return shorten_name(f"{peer}-{channel}", LABEL - len("-anchor-artifacts"))

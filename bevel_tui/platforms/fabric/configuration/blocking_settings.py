@@ -11,8 +11,7 @@ from bevel_tui.platforms.fabric.configuration import channel_settings as fields
 from bevel_tui.platforms.fabric.configuration.channel_settings import ChannelConfig, ChannelSetting, parse_quantity
 from bevel_tui.platforms.fabric.configuration.preset_differences import MANUAL_PAGE
 from bevel_tui.platforms.fabric.definitions.policies import IMPLICIT_RULES, list_named_msps, parse_policy
-from bevel_tui.platforms.fabric.names import channels, fabric_roles
-from bevel_tui.platforms.fabric.steps.release_builder import msp_id
+from bevel_tui.platforms.fabric.names import channels, fabric_roles, find_msp_id, list_custom_msp_ids
 from bevel_tui.records.ledger_configuration import AffectedStage, BlockingSetting
 from bevel_tui.records.network import Network
 from bevel_tui.records.text.enumerations import join_names
@@ -71,7 +70,8 @@ def _spell_duration(duration: str) -> str:
 def _check_client_policies(network: Network, config: ChannelConfig) -> Iterator[BlockingSetting]:
     """Check each policy that a transaction must pass, for the users of each organization or else its administrator."""
     members = config.msps.get("Application", [])
-    clients = [organization for organization in network.organizations if msp_id(organization) in members]
+    ids = list_custom_msp_ids(network)
+    clients = [organization for organization in network.organizations if find_msp_id(ids, organization.name) in members]
     for resource, default, stage, consequence in _CLIENT_POLICIES:
         acl = config.settings.get(f"Application/ACLs/{resource}")
         path = _resolve_path(acl.value if acl else default)
@@ -80,7 +80,7 @@ def _check_client_policies(network: Network, config: ChannelConfig) -> Iterator[
         refused = []
         for organization in clients:
             roles = ("member", "client") if fabric_roles(organization).users else ("member", "client", "admin")
-            if not _is_met(config, path, [msp_id(organization)], roles):
+            if not _is_met(config, path, [find_msp_id(ids, organization.name)], roles):
                 refused.append(organization.name)
         field = acl.field if acl else _name_field(path)
         if refused and len(refused) == len(clients):

@@ -23,16 +23,18 @@ from bevel_tui.platforms.fabric.configuration.setting_effects import compare_set
 from bevel_tui.platforms.fabric.names import (
     channels,
     find_msp_id,
+    find_node_address,
     has_system_channel,
     list_custom_msp_ids,
     list_partners,
+    releases_by_role,
 )
 from bevel_tui.platforms.fabric.settings import Batch
-from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.ledger_configuration import MEMBERS, PresetDifference
 from bevel_tui.records.network import Network, Organization
 
 MANUAL_PAGE = "docs/reference/ledger-configuration.md"
+_PORTS = {"peer": 7051, "orderer": 7050}
 _NOT_ALONE = (
     "A deployment does not restore it, because it does not manage the whole network. Agree on the value with the other "
     f"administrators, and set it with Fabric's tools ({MANUAL_PAGE})."
@@ -74,31 +76,33 @@ def explain_unrestorable(network: Network) -> str:
 
 def list_preset_addresses(network: Network, channel: str) -> dict[str, tuple[Organization, list[str]]]:
     """Return the anchor peers and orderer endpoints that a deployment sets, with their organization, by key."""
-    view = FabricView(network)
+    ids = list_custom_msp_ids(network)
     participants = next(one.participants for one in channels(network) if one.name == channel)
     addresses = {}
     for organization in network.organizations:
-        if organization.state != "new":  # another tool chose its addresses
-            continue
-        peers = view.of_role(organization, "peer")
+        msp = find_msp_id(ids, organization.name)
+        peers = list(_list_addresses(network, organization, "peer"))
         if peers and organization.name in participants:
-            anchor = view.address(organization, peers[0].name, 7051)
-            addresses[f"Application/{msp_id(organization)}/AnchorPeers"] = (organization, [anchor])
-        endpoints = [view.address(organization, one.name, 7050) for one in view.of_role(organization, "orderer")]
+            addresses[f"Application/{msp}/AnchorPeers"] = (organization, peers[:1])
+        endpoints = list(_list_addresses(network, organization, "orderer"))
         if endpoints:
-            addresses[f"Orderer/{msp_id(organization)}/Endpoints"] = (organization, endpoints)
+            addresses[f"Orderer/{msp}/Endpoints"] = (organization, endpoints)
     return addresses
 
 
 def list_preset_consenters(network: Network) -> dict[str, str]:
     """Return each orderer of the preset as ``organization/release``, by its address."""
-    view = FabricView(network)
     return {
-        view.address(organization, release.name, 7050): f"{organization.name}/{release.name}"
-        for organization in view.orderers
-        if organization.state == "new"
-        for release in view.of_role(organization, "orderer")
+        address: f"{organization.name}/{release}"
+        for organization in network.organizations
+        for address, release in _list_addresses(network, organization, "orderer").items()
     }
+
+
+def _list_addresses(network: Network, organization: Organization, role: str) -> dict[str, str]:
+    """Return an organization's releases with a role by address, or none if another tool has chosen the addresses."""
+    releases = releases_by_role(network, organization).get(role, ()) if organization.state == "new" else ()
+    return {find_node_address(network, organization, one.name, _PORTS[role]): one.name for one in releases}
 
 
 def compare_channel(network: Network, channel: str, values: Mapping[str, str]) -> list[ChannelDifference]:

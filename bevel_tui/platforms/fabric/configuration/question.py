@@ -6,7 +6,7 @@ from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, Q
 
 
 async def _ask_node(session: NodeSession) -> NodeReport:
-    from bevel_tui.platforms.fabric.configuration.read_configuration import read_configurations
+    from bevel_tui.platforms.fabric.health.read_configuration import read_configurations
 
     return NodeReport(configurations=await read_configurations(session))
 

@@ -21,6 +21,7 @@ from bevel_tui.platforms.fabric.names import (
     chaincodes,
     fabric_roles,
     find_msp_id,
+    find_node_address,
     has_system_channel,
     list_custom_msp_ids,
     list_partners,
@@ -128,9 +129,7 @@ class FabricView:
 
     def address(self, organization: Organization, release: str, port: int) -> str:
         """Return the address at which other organizations reach an orderer or peer."""
-        if self.exposed:
-            return f"{release}.{self.namespace(organization)}.{self.suffix(organization)}:443"
-        return f"{release}.{self.namespace(organization)}:{port}"
+        return find_node_address(self.network, organization, release, port)
 
     @property
     def orderers(self) -> tuple[Organization, ...]:

@@ -116,7 +116,15 @@ def encode_definition(definition: SimulatedDefinition, first: int = 1) -> bytes:
     if definition.policy:
         policy = encode((1, _encode_signature_policy(definition.policy)))
     collections = _encode_collections(definition.collections)
-    values = (definition.sequence, definition.version, "escc", "vscc", policy, collections, definition.init_required)
+    values: tuple[int | str | bytes, ...] = (
+        definition.sequence,
+        definition.version,
+        "escc",
+        "vscc",
+        policy,
+        collections,
+        definition.init_required,
+    )
     return encode(*enumerate(values, start=first))
 
 

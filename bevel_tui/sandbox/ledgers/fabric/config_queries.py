@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
+from typing import Any
 
 from bevel_tui.protobuf import encode, read_number, read_text
 from bevel_tui.sandbox.ledgers.fabric.config_messages import CONFIG, encode_config, encode_definition
@@ -61,7 +62,7 @@ def _find_last_config(channel: SimulatedChannel, number: int) -> int:
 
 def encode_block(world: World, channel: SimulatedChannel, number: int) -> bytes:
     """Encode a block with its transaction, but without signatures, reads and writes."""
-    genesis = {"type": CONFIG, "time": channel.created, "signers": ()}
+    genesis: Mapping[str, Any] = {"type": CONFIG, "time": channel.created, "signers": ()}
     transaction = channel.blocks[number - 1].transaction if number else genesis
     if transaction["type"] == CONFIG:
         signatures = ((2, encode((1, encode((1, encode((1, msp))))))) for msp in transaction["signers"])

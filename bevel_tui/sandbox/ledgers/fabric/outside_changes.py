@@ -7,7 +7,6 @@ from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from typing import Any
 
-from bevel_tui.network.history import STAGE_KEY
 from bevel_tui.protobuf import encode
 from bevel_tui.sandbox.ledgers.fabric.config_messages import CONFIG
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
@@ -72,4 +71,4 @@ async def change_when_deployed(
 
 
 def _has_complete_record(site: Site) -> bool:
-    return any(config_map.data.get(STAGE_KEY) == "complete" for config_map in site.view.read_all("ConfigMap"))
+    return any(config_map.data.get("stage") == "complete" for config_map in site.view.read_all("ConfigMap"))
