@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, Question
 from bevel_tui.platforms.common.pod_commands import PodRunner
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.fabric.configuration.question import CONFIGURATION_QUESTION
+from bevel_tui.platforms.fabric.health.configuration_question import CONFIGURATION_QUESTION
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures, probe_log_level
 from bevel_tui.platforms.fabric.health.node_figures import read_page, read_requests
 from bevel_tui.platforms.fabric.health.probes import fabric_operations, probe_ca, probe_grpc
