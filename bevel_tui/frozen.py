@@ -38,6 +38,7 @@ def frozen(cls: type[T] | None = None, /, *, kw_only: bool = False) -> Any:
     def decorate(original: type[T]) -> type[T]:
         if dataclasses.is_dataclass(original):  # `dataclasses` requires the subclass of a frozen class to say so
             return dataclasses.dataclass(original, frozen=True, slots=True, kw_only=kw_only)
+        original.__doc__ = original.__doc__ or original.__name__  # otherwise `dataclasses` would format a signature
         slotted = dataclasses.dataclass(original, init=False, repr=False, eq=False, slots=True, kw_only=kw_only)
         _add_methods(slotted)
         return slotted

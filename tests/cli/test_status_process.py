@@ -31,6 +31,8 @@ UNUSED = (
     "bevel_tui.clusters.state.bundle_file",
     "bevel_tui.operations.deploy.run.run_lifecycle",
 )
+#: every 100 modules cost about 3% of the CPU time of `status`
+MAX_OWN_MODULES = 770
 PROGRAM = """
 import atexit, sys
 atexit.register(lambda: print(*sys.modules, file=sys.stderr))
@@ -63,6 +65,7 @@ async def test_status_imports_only_what_it_runs(kubeconfig: str) -> None:
     _, errors, modules = await run_status(NETWORK.name, kubeconfig)
     assert not errors and "bevel_tui.operations.watch.checks" in modules
     assert [name for name in modules if name.startswith(UNUSED)] == []
+    assert len([name for name in modules if name.startswith("bevel_tui.")]) <= MAX_OWN_MODULES
 
 
 async def test_name_of_a_purged_network_is_reported_as_a_network(kubeconfig: str) -> None:

@@ -121,7 +121,7 @@ async def read_rejections(
     This is for clients that were rejected without being given a reason. Only servers in the same namespace as such a
     client are read.
     """
-    places = find_rejected_namespaces(findings)
+    places = find_rejected_namespaces(findings) if findings else set()  # it loads the log patterns of all platforms
     requests = list_running_containers(*(pod for pod in snapshot.of("Pod") if pod.namespace in places))
     logs = await reader.read(requests[:_MAX_CONTAINERS])
     rejections = {key: select_rejections(lines) for key, lines in logs.items()}
