@@ -12,6 +12,7 @@ import hashlib
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from typing import NamedTuple
 
 from bevel_tui.platforms.fabric.configuration.certificate_names import describe_certificate, list_revoked_serials
@@ -102,9 +103,17 @@ class _Place:
 
 
 def decode_config(config: bytes, owners: Mapping[str, str]) -> ChannelConfig:
-    """Decode a Config message. `owners` maps MSP IDs to the names that labels and member lists use."""
+    """Decode a Config message. `owners` maps MSP IDs to the names that labels and member lists use.
+
+    The result is shared between callers, so don't modify it.
+    """
+    return _decode_config(config, tuple(owners.items()))
+
+
+@lru_cache(maxsize=32)  # several nodes, and each round of a dashboard, return the same configurations
+def _decode_config(config: bytes, owners: tuple[tuple[str, str], ...]) -> ChannelConfig:
     decoded = ChannelConfig(read_number(config, 1))
-    _add_group(decoded, read_bytes(config, 2), _Place("/Channel", "", "channel {}"), owners)
+    _add_group(decoded, read_bytes(config, 2), _Place("/Channel", "", "channel {}"), dict(owners))
     return decoded
 
 
