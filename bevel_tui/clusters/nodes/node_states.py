@@ -134,7 +134,7 @@ class NodeReader:
         probes = dict(zip(unseen, await gather_all(map(self._ask, unseen)), strict=True))
         passed = tuple(result for results in probes.values() for result in results if result.status == "ok")
         snapshot = replace(snapshot, answers=answers.answers, ledgers=answers.figures, checks=passed)
-        testimony = {}
+        testimony: dict[LedgerNode, Participation] = {}
         for node, results in probes.items():
             testimony |= _interpret_probes(node, results)
         ready = [one for one in list_node_states(snapshot, facts, shape) if one.node in nodes and one.state == "ready"]

@@ -17,7 +17,7 @@ from bevel_tui.clusters.nodes.catch_up_watch import IDLE_POLL_SECONDS, CatchUpWa
 from bevel_tui.clusters.nodes.ledger_voters import VoterReader
 from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.diagnosis.health.model import Health
-from bevel_tui.diagnosis.health.stop_states import select_states
+from bevel_tui.diagnosis.health.stop_states import UNJOINED, select_states
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.network import ledger_quorum, stop_rule
 from bevel_tui.network.catch_up import describe_wait
@@ -80,7 +80,7 @@ class _Quorums:
 
     def list_hidden(self) -> list[LedgerNode]:
         """Return the other operators' nodes that there is no way to query."""
-        hidden = []
+        hidden: list[LedgerNode] = []
         for service, states in self.states.items():
             hidden += (node for node in service.quorum.list_nodes() if node not in states)
         return list(dict.fromkeys(hidden))
@@ -94,7 +94,7 @@ class _Quorums:
     def is_idle(self, node: LedgerNode) -> bool:
         """Return whether the node contributes to none of its services."""
         own = {service: states for service, states in self.states.items() if node in service.quorum.list_nodes()}
-        assumed = dict.fromkeys(self.list_hidden(), "working")
+        assumed: dict[LedgerNode, State] = dict.fromkeys(self.list_hidden(), "working")
         return bool(own) and all(stop_rule.is_idle(one, node, assumed | states) for one, states in own.items())
 
 
@@ -170,16 +170,21 @@ class NodeStops:
         states = select_states(await self._reader.judge_nodes(installed, [service]), service)
         return {node for node in installed if states[node] == "down"}
 
-    async def plan_lanes(self, nodes: Sequence[LedgerNode]) -> tuple[list[list[LedgerNode]], set[LedgerNode]]:
+    async def plan_lanes(
+        self, nodes: Sequence[LedgerNode], *, unjoined_first: bool = True
+    ) -> tuple[list[list[LedgerNode]], set[LedgerNode]]:
         """Return the order in which to stop the nodes, and the set of nodes that are already down or cut off.
 
-        The order is a list of lanes (see `plan_stop_lanes`). The nodes in a lane are stopped one at a time.
+        The order is a list of lanes (see `plan_stop_lanes`). The nodes in a lane are stopped one at a time. Without
+        `unjoined_first`, a running node that is missing from its channels takes its turn like a working one.
         """
         affected = [service for service in self._services if not set(nodes).isdisjoint(service.quorum.list_nodes())]
         health = await self._judge_nodes([*nodes, *_list_nodes(affected)])
         quorums = _Quorums({service: self._select_states(health, service) for service in affected})
         down = {state.node for state in health.nodes if state.state in {"down", "absent"}}
         idle = {node for node in nodes if node in down or quorums.is_idle(node)}
+        if not unjoined_first:
+            idle = {node for node in idle if health.verdict.find(node).code not in UNJOINED}
         led_channels = dict(zip(nodes, await gather_all(map(self._reader.count_led_channels, nodes)), strict=True))
         services = list(self._services)
         # a member node that was voted in must take turns with the validators

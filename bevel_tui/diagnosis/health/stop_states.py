@@ -23,7 +23,7 @@ _STATES: Mapping[NodeCode, State] = {
     "behind": "behind",
 }
 #: the codes of a node that runs, but that a deployment may have yet to add to the ledger
-_UNJOINED: frozenset[NodeCode] = frozenset({"never-joined", "no-channel", "no-vote", "no-chaincode"})
+UNJOINED: frozenset[NodeCode] = frozenset({"never-joined", "no-channel", "no-vote", "no-chaincode"})
 
 
 class Restart(NamedTuple):
@@ -43,7 +43,7 @@ def select_states(health: Health, service: Service, *, expects_joins: bool = Fal
     joined, because the step that joins them may be waiting for the restart.
     """
     observed = {state.node: state for state in health.nodes}
-    states = {}
+    states: dict[LedgerNode, State] = {}
     for node, findings in health.verdict.nodes.items():
         state = observed.get(node) or NodeState(node, node.cluster, "unseen")
         if state.state == "absent":
@@ -62,7 +62,7 @@ def _applies_to(finding: Participation, service: Service, *, expects_joins: bool
         return False
     if finding.code == "never-joined" and service.kind != "consensus":
         return False
-    return not (expects_joins and finding.code in _UNJOINED)
+    return not (expects_joins and finding.code in UNJOINED)
 
 
 def _translate(health: Health, state: NodeState, finding: Participation, channel: str) -> State:

@@ -60,7 +60,7 @@ async def replace_due_nodes(
 ) -> AsyncGenerator[Renewal, None]:
     """Renew and restart the due nodes of the managed organizations. Raises the first BevelError that occurs.
 
-    Nodes that are down are handled first and in parallel, because expired certificates may be the cause. A node that
+    Nodes that are down or cut off are handled first and in parallel, because expired certificates may be the cause. A node that
     stays down does not block the others. Healthy nodes are stopped one at a time, because stopping a node fails its
     clients' requests.
     """
@@ -100,7 +100,8 @@ async def _split_due_nodes(
         for node in list_stoppable_nodes(organizations[0].network)
         if node.managed
     }
-    _, down_nodes = await stops.plan_lanes(list(nodes.values()))
+    # An expired certificate can cut a node off, but cannot remove it from a channel.
+    _, down_nodes = await stops.plan_lanes(list(nodes.values()), unjoined_first=False)
     down: list[DueNode] = []
     working: list[DueNode] = []
     for org in organizations:
