@@ -127,6 +127,8 @@ def _quote_logs(
     problems = [finding for finding in findings if root.id in {finding.id, finding.caused_by}]
     quoted_pods = 0
     for log in logs:
+        if _is_in_other_network(graph.snapshot, log, root):
+            continue
         if any(_is_contradicted(graph, log, problem) for problem in problems) or _is_startup_noise(graph.snapshot, log):
             continue
         error = quote(find_main_error(list(filterfalse(is_below_warning, log.evidence))))
@@ -134,3 +136,14 @@ def _quote_logs(
             root = root.add(Clue(f"Pod {log.name} also reports: {error}", quotation=error))
             quoted_pods += 1
     return root
+
+
+def _is_in_other_network(snapshot: Snapshot, log: FindingDraft, root: FindingDraft) -> bool:
+    """Return whether two findings are in the namespaces of different networks that share a cluster."""
+    log_networks = _list_networks(snapshot, log)
+    root_networks = _list_networks(snapshot, root)
+    return bool(log_networks and root_networks) and log_networks.isdisjoint(root_networks)
+
+
+def _list_networks(snapshot: Snapshot, finding: FindingDraft) -> set[str]:
+    return {one.name for one in snapshot.networks if finding.namespace in one.namespaces.get(finding.cluster, ())}
