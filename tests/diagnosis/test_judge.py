@@ -311,3 +311,11 @@ def test_validators_that_never_joined_do_not_raise_the_quorum():
     health = read_health(add_empty_cluster(snapshot, "matrix"))
     assert (health.sentence, health.verdict.find_consensus().service.quorum.needed) == ("accepts transactions", 2)
     assert read_node(health, "fund/validator-fund-1") == ("no", "never-joined")
+
+
+def test_a_peer_far_behind_keeps_its_clients_waiting():
+    snapshot = take(describe(*FABRIC), ALL_CONNECTED)
+    snapshot = replace(snapshot, ledgers=tuple(replace(one, height=900) for one in snapshot.ledgers))
+    health = read_health(change_figures(snapshot, "bank/peer0", height=9))
+    assert read_node(health, "bank/peer0") == ("yes", "syncing")
+    assert health.blocked == ("bank",)

@@ -129,7 +129,7 @@ class NodeMetrics:
     None if nodes have no pool.
     """
     tolerated_lag: int | None = None
-    """How many blocks a node can fall behind before it rejects transactions until it catches up.
+    """How many blocks a node can fall behind before its clients have to wait for it to catch up.
 
     None if there is no limit.
     """

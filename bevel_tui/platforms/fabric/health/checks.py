@@ -32,6 +32,8 @@ from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import Endpoint
 
 OPERATIONS = "fabric-operations"
+#: A peer that is this many blocks behind endorses with old state, and reports a commit only once it has caught up.
+_TOLERATED_LAG = 100
 _JOB_NEEDS = {
     # the other orderers may need this Job before they can elect a leader and catch up
     "fabric-osnadmin-channel-create": JobNeeds(serving=("orderer",)),
@@ -103,6 +105,7 @@ def _describe_metrics(network: Network) -> NodeMetrics:
             # CouchDB's welcome page requires no login. The peer's /healthz also checks CouchDB
             Program("CouchDB", "peer", 5984, "/", container="couchdb", witness="ops"),
         ),
+        tolerated_lag=_TOLERATED_LAG,
         client_endpoint="grpc",
         relay=describe_relay(network),
         questions=(Question(frozenset({"peer"}), _ask_as_client), CONFIGURATION_QUESTION),
