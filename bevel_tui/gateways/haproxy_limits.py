@@ -14,16 +14,15 @@ from typing import Any
 #: node has the same address.
 CONNECTIONS_PER_ADDRESS = 4000
 CONNECTIONS_IN_TOTAL = 8000
-#: HTTPS that is not passed through takes a second connection inside HAProxy. The rest is for the probes.
-_PROCESS_CONNECTIONS = 2 * CONNECTIONS_IN_TOTAL + 500
+#: the spare connections are for the probes
+_PROCESS_CONNECTIONS = CONNECTIONS_IN_TOTAL + 500
 
-#: The shared tables count across all ports. Session rules see the address that the PROXY protocol reports, and counter
-#: 1 is left to the controller's `limit-connections` annotation.
+#: The shared tables count across all ports. Counter 1 is left to the controller's `limit-connections` annotation.
 _RULES = (
-    "tcp-request session track-sc0 src table bevel_addresses",
-    f"tcp-request session reject if {{ sc0_conn_cur gt {CONNECTIONS_PER_ADDRESS} }}",
-    "tcp-request session track-sc2 int(0) table bevel_total",
-    f"tcp-request session reject if {{ sc2_conn_cur gt {CONNECTIONS_IN_TOTAL} }}",
+    "track-sc0 src table bevel_addresses",
+    f"reject if {{ sc0_conn_cur gt {CONNECTIONS_PER_ADDRESS} }}",
+    "track-sc2 int(0) table bevel_total",
+    f"reject if {{ sc2_conn_cur gt {CONNECTIONS_IN_TOTAL} }}",
 )
 _TABLES = (
     "backend bevel_addresses",
@@ -31,8 +30,6 @@ _TABLES = (
     "backend bevel_total",
     "  stick-table type integer size 1 expire 1m store conn_cur",
 )
-#: the frontends of ports 443 and 80. The controller ignores those that it does not generate.
-_FRONTENDS = ("_front__tls", "_front_https", "_front_http")
 
 
 def build_connection_limits(preset_values: Mapping[str, Any]) -> dict[str, str]:
@@ -40,17 +37,18 @@ def build_connection_limits(preset_values: Mapping[str, Any]) -> dict[str, str]:
 
     The result is empty if the preset's gateway `values` have any of these settings, because they only work together.
     """
-    frontend_lines = []
-    for frontend in _FRONTENDS:
-        frontend_lines.append(frontend)
-        frontend_lines += (f"  {rule}" for rule in _RULES)
+    # Session rules see the address that the PROXY protocol reports. In the frontend that passes TLS through, a snippet
+    # follows the controller's content rules, where a session rule would cause a warning at every reload.
+    session_rules = "\n".join(f"tcp-request session {rule}" for rule in _RULES)
+    content_rules = "\n".join(f"  tcp-request content {rule}" for rule in _RULES)
     settings = {
         "max-connections": str(_PROCESS_CONNECTIONS),
         # HAProxy would otherwise refuse to start on a Kubernetes node that allows too few open files.
         "config-global": "no strict-limits",
         "config-sections": "\n".join(_TABLES),
-        "config-proxy": "\n".join(frontend_lines),
-        "config-tcp-service": "\n".join(_RULES),
+        "config-proxy": f"_front__tls\n{content_rules}",
+        "config-frontend-early": session_rules,
+        "config-tcp-service": session_rules,
     }
     controller = preset_values.get("controller")
     own_settings = controller.get("config") if isinstance(controller, Mapping) else None
