@@ -82,6 +82,13 @@ def test_refusals_in_two_organizations_are_doubts_while_a_client_succeeds(passed
     assert [link.is_unconfirmed for link in links] == [passed > 0] * 2
 
 
+def test_a_transaction_that_the_pool_already_has_is_neither_accepted_nor_refused():
+    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
+    snapshot = count(snapshot, "bank/validator-1", write_sends(10, ETH_SEND_TX_ALREADY_KNOWN=6, NONCE_TOO_LOW=1))
+    (pool,) = (one for answer in snapshot.answers for one in answer.requests if one.step == "pool" and one.passed)
+    assert (pool.passed, pool.refused, pool.errors) == (3, 1, ("NONCE_TOO_LOW",))
+
+
 def test_a_change_behind_the_second_failing_peer_is_suspected():
     snapshot = take(describe(*TWO), HEALTHY)
     for node in ("maker/peer0", "carrier/peer0"):

@@ -31,6 +31,8 @@ _ERRORS = "besu_rpc_errors_count_total"
 _SEND = "eth_sendRawTransaction"
 #: errors that are caused by the node, not by the transaction [JsonRpcErrorConverter.java]
 _NODE_ERRORS = frozenset({"TX_POOL_DISABLED", "CHAIN_HEAD_WORLD_STATE_NOT_AVAILABLE"})
+#: The pool already has the transaction, which is routine for a client that retries or sends to several nodes.
+_ALREADY_KNOWN = "ETH_SEND_TX_ALREADY_KNOWN"
 _ROLES = ("validator", "member")
 QUESTIONS = (Question(frozenset(_ROLES), ask_node, is_logged=False),)
 
@@ -90,6 +92,7 @@ def _read_requests(page: str) -> list[RequestCounts]:
     errors = {
         sample.labels.get("errorType", ""): sample.value for sample in samples if sample.has_labels(rpcMethod=_SEND)
     }
+    calls -= errors.pop(_ALREADY_KNOWN, 0)
     numbers = _read_numbers(page, LAYERED_POOL, _COMMITTED, _IN_NEWEST_BLOCK)
     # The sequenced pool's gauge is no evidence here, because it includes transactions behind a nonce gap.
     # If the latest block has transactions, the rest are just waiting their turn. A lone one may be underpriced.
