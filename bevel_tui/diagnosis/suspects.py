@@ -34,6 +34,11 @@ class Suspects(NamedTuple):
     pods: tuple[Pod, ...] = ()
     path_pods: tuple[PathPod, ...] = ()
 
+    @property
+    def has_problems(self) -> bool:
+        """Whether there is more to explain than informational findings."""
+        return bool(self.pods or self.path_pods) or any(one.severity != "info" for one in self.findings)
+
 
 def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
     """Return the `Suspects` of each cluster that has problems."""

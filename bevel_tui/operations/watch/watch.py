@@ -93,7 +93,8 @@ class WatchScope:
     `probe` is the number of seconds between rounds of reachability checks, or None to disable them. If `namespaces` is
     set, only networks with an organization in one of those namespaces are watched, as that organization's operator sees
     them: objects in other organizations' namespaces are omitted. Without `probes_others`, a single snapshot only checks
-    `networks`, and not the other networks that it finds in their clusters.
+    `networks`, and not the other networks that it finds in their clusters. It looks for manual changes to those only if
+    there is a problem to explain.
     """
 
     networks: tuple[Network, ...] = ()
@@ -330,11 +331,15 @@ class Watching:
         """
         snapshot = self.now()
         suspects = find_suspects(snapshot)
+        has_problems = any(one.has_problems for one in suspects.values())
         async with limit_time(within), asyncio.TaskGroup() as group:
             for feed in self._list_shown_feeds():
                 feed_suspects = suspects.get(feed.name, Suspects())
                 group.create_task(feed.investigate(feed_suspects))
-                group.create_task(self._compare_cluster(snapshot, feed, feed_suspects.namespaces))
+                namespaces = set(feed_suspects.namespaces)
+                if has_problems:  # the cause may be a change to another network
+                    namespaces |= self._list_unchecked_namespaces(snapshot, feed.name)
+                group.create_task(self._compare_cluster(snapshot, feed, namespaces))
 
     async def compare(self, within: float) -> None:
         """Look for manual changes in the networks' namespaces, for at most `within` seconds."""
@@ -357,7 +362,20 @@ class Watching:
             return
         access = ConnectedCluster(feed.name, feed.context, None, feed.client)
         comparison = self._comparisons.setdefault(feed.way, ClusterComparison())
-        feed.show_changes(await comparison.update(access, cluster, {*cluster.namespaces, *further_namespaces}))
+        namespaces = set(cluster.namespaces) - self._list_unchecked_namespaces(snapshot, feed.name)
+        feed.show_changes(await comparison.update(access, cluster, namespaces.union(further_namespaces)))
+
+    def _list_unchecked_namespaces(self, snapshot: Snapshot, cluster: str) -> set[str]:
+        """Return a cluster's namespaces that only the networks excluded by `WatchScope.probes_others` use."""
+        if self.wanted.probes_others or not self.wanted.networks:
+            return set()
+        own: set[str] = set()
+        others: set[str] = set()
+        for network in snapshot.networks:
+            namespaces = own if network.name in self._preset_names else others
+            namespaces.update(network.namespaces.get(cluster, ()))
+        known = snapshot.cluster(cluster)
+        return (others - own).intersection(known.namespaces if known else ())
 
     async def object(self, cluster: str, kind: str, namespace: str | None, name: str) -> MutableObject | None:
         """Fetch the complete object with any Secret values hidden, or return None if it does not exist.

@@ -148,6 +148,29 @@ async def test_other_networks_in_the_cluster_are_only_checked_on_request(
     assert (examined, len(snapshot.networks)) == (names, 2)
 
 
+@pytest.mark.parametrize(
+    ("probes_others", "severity", "is_compared"), [(True, "info", True), (False, "info", False), (False, "error", True)]
+)
+async def test_another_network_is_compared_with_its_releases_on_request_or_to_explain_a_problem(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, probes_others: bool, severity: str, is_compared: bool
+) -> None:
+    compared: set[str] = set()
+
+    async def update(_self: object, _access: object, _snapshot: object, namespaces: set[str]) -> tuple[()]:
+        compared.update(namespaces)
+        return ()
+
+    organizations = tuple(one.model_copy(update={"namespace": f"other-{one.name}"}) for one in NETWORK.organizations)
+    other = NETWORK.model_copy(update={"name": "other", "organizations": organizations})
+    async with await KubeClient.connect(NETWORK.clusters[0].context, cluster.scope.kubeconfig) as client:
+        await inventory.write(client, inventory.document(other.name, dump(other), "plan", other.clusters[0].name))
+    monkeypatch.setattr(watch.ClusterComparison, "update", update)
+    suspects = watch.Suspects(findings=(SimpleNamespace(severity=severity),))
+    monkeypatch.setattr(watch, "find_suspects", lambda _: {"another cluster": suspects})
+    await take_snapshot(replace(cluster.scope, probes_others=probes_others))
+    assert (SPACE in compared, organizations[0].namespace in compared) == (True, is_compared)
+
+
 async def test_a_snapshot_is_evaluated_again_only_after_a_change(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
