@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
@@ -81,14 +82,16 @@ def parse(text: str, *, source: str = "preset", folder: Path | None = None) -> N
     return parse_document(text, source=source, folder=folder).network
 
 
+@lru_cache(maxsize=16)  # a command reads the same records from each cluster, and for each decision
 def parse_stored(text: str, *, source: str) -> Network:
     """Parse a preset that an earlier version accepted and stored, without applying rules that were added since.
 
     The result is resolved (see `network.defaults`).
     """
     tree = _parse_yaml(text, source)
-    network, problems = _validate_tree(tree, partner_file.STORED)
+    network, _ = _build_network(tree.data, partner_file.STORED)
     if network is None:
+        _, problems = _validate_tree(tree, partner_file.STORED)
         raise _invalid_preset_error(printable(source, 200), tree, [p for p in problems if p.severity == "error"])
     return assume_running(network)
 
