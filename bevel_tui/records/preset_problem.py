@@ -57,4 +57,6 @@ def printable(text: str, limit: int = 60) -> str:
     characters.
     """
     shortened = text if len(text) <= limit else f"{text[: limit - 1]}…"
+    if shortened.isprintable():
+        return shortened
     return "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in shortened)

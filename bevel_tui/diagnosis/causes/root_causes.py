@@ -81,6 +81,8 @@ def _select_current(graph: DependencyGraph, found: Iterable[FindingDraft]) -> di
     for finding in found:
         if not is_contradicted(graph.snapshot, finding) and not any(one.is_unknown_log(finding) for one in ledgers):
             present.setdefault(finding.id, finding)
+    if not present:  # a healthy network does not need the catalogue
+        return present
     vague = list_codes("vague") | list_codes("shortage") | list_codes("generic")
     explained = {locate_finding(f) for f in present.values() if f.code not in vague and f.severity != "info"}
     return {

@@ -177,7 +177,10 @@ def select_tail(lines: Sequence[str]) -> tuple[str, ...]:
 
 def is_cut_stack_dump(lines: Sequence[str]) -> bool:
     """Return whether the lines that were read are almost all stack frames, which means that the error is further up."""
-    return len(lines) >= TAIL and len(clean_log_lines(lines)) < _KEPT_TAIL
+    if len(lines) < TAIL:
+        return False
+    # the first few lines of an ordinary log already settle this
+    return all(len(clean_log_lines(part)) < _KEPT_TAIL for part in (lines[: 2 * _KEPT_TAIL], lines))
 
 
 def _is_error_detail(line: str, above: str) -> bool:

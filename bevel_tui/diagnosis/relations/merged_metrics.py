@@ -15,6 +15,8 @@ def merge_metrics(snapshot: Snapshot, metrics: tuple[LedgerMetrics, ...]) -> tup
     for network in snapshot.networks:
         # A node's state has its figures on the ledger's clock, while a snapshot stores them as they were read.
         readings = collect_figures(with_metrics, network)
+        if not any(readings.values()):
+            continue
         for state in list_node_states(with_metrics, network):
             for figures in readings[state.node.organization, state.node.release] if state.figures else ():
                 key = (network.name, figures.organization, figures.node, figures.channel)
