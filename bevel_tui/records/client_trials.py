@@ -60,7 +60,7 @@ class ClientTrial:
     - `layouts`: the combinations of endorsers in an accepted plan, with an organization's name for each signature. It
       is empty if there are too many.
     - `peers`: the peers that the node knew when it refused a plan. `participants` are the organizations that the
-      preset puts into the channel.
+      preset puts into the channel, including external ones.
     - `log`: the errors about a missing channel that the node logged when it started.
     """
 

@@ -66,6 +66,18 @@ def test_a_refused_plan_is_an_outage_with_a_cause(peers, explanation):
     assert explanation in root.cause
 
 
+@pytest.mark.parametrize("known", [(), (KnownPeer("bank", "peer0.bank:443", False),)], ids=["down", "no package"])
+def test_a_missing_partner_is_no_reason_to_change_the_policy(known):
+    refusal = replace(UNPLANNED, peers=(*UNPLANNED.peers, *known), participants=("maker", "carrier", "bank"))
+    (root,) = diagnose(ask(SERVED, refusal)).roots
+    assert "It knows no peer of bank that can run the chaincode" in root.cause
+
+
+def test_a_new_peer_has_time_to_discover_the_peers_that_we_cannot_query():
+    started = take(describe(*TWO), HEALTHY, since=JUST_NOW, hidden=["west"])
+    assert read_line(ask(SERVED, replace(UNPLANNED, peers=MAKER), snapshot=started)) == ("skipped", "unknown", "")
+
+
 def test_a_single_refusal_is_no_outage():
     assert read_line(ask(SERVED, replace(UNPLANNED, refusals=1)))[1] == "unknown"
 

@@ -146,6 +146,8 @@ def _knows_all_endorsers(trial: ClientTrial, peers: Sequence[NodeState]) -> bool
     """Return whether gossip has nothing left to announce."""
     endorsers = [peer.organization for peer in trial.peers if peer.has_contract]
     expected = [state.node.organization for state in peers]
+    if not set(trial.participants) <= set(endorsers):  # this includes those whose peers we cannot query
+        return False
     return bool(expected) and all(endorsers.count(name) >= expected.count(name) for name in expected)
 
 

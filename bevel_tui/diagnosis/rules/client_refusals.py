@@ -55,6 +55,10 @@ _APPROVE_PACKAGE = (
     "chaincode queryinstalled` with `queryapproved`, and install or approve what is missing. A deployment does both "
     "for a new `version` and `sequence` in the preset."
 )
+_ASK_PARTNER = (
+    "Ask the partner whether its peers are running and can reach yours, and whether it has installed and approved the "
+    "committed definition. Also check its anchor peers in the channel's configuration."
+)
 _COMMIT_POLICY = (
     "Commit a definition whose policy the organizations' peers can satisfy. MSP IDs are case-sensitive. To do that with "
     "bevel-tui, correct `endorsement` in the preset, set `sequence` above the committed one, and deploy."
@@ -208,6 +212,10 @@ def _explain_refusal(
     if unable:
         sentence = f"No peer of {join_names(unable, most=3)} can run the committed definition, and the others do not satisfy {policy}."
         return sentence, Remedy(_APPROVE_PACKAGE, basis=Basis.RELATED)
+    partners = sorted(set(trial.participants) - able - {one.node.organization for one in health.nodes})
+    if partners:
+        sentence = f"It knows no peer of {join_names(partners, most=3)} that can run the chaincode, and the others do not satisfy {policy}."
+        return sentence, Remedy(_ASK_PARTNER, basis=Basis.RELATED)
     sentence = f"The peers of {join_names(sorted(able), most=3)} have the chaincode, but they do not satisfy {policy}."
     return sentence, Remedy(_COMMIT_POLICY, basis=Basis.RELATED)
 

@@ -22,7 +22,14 @@ from bevel_tui.platforms.fabric.health.client_identities import (
     read_valid_signer,
 )
 from bevel_tui.platforms.fabric.health.node_client import connect_node, query_peer
-from bevel_tui.platforms.fabric.names import chaincodes, channels, find_msp_owner, list_custom_msp_ids, split_by_channel
+from bevel_tui.platforms.fabric.names import (
+    chaincodes,
+    channels,
+    find_msp_owner,
+    list_all_participants,
+    list_custom_msp_ids,
+    split_by_channel,
+)
 from bevel_tui.protobuf import read_number
 from bevel_tui.reachability.protocols.client_certificate import hash_client_certificate
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
@@ -197,8 +204,8 @@ class _ChannelClient:
         capable = discovery_messages.read_peers(endorsers)
         peers = discovery_messages.read_peers(everyone)
         known = (KnownPeer(find_msp_owner(ids, peer.msp), peer.endpoint, peer in capable) for peer in peers)
-        participants = next(one.participants for one in channels(self.session.network) if one.name == self.channel)
-        return replace(trial, peers=tuple(known), participants=participants)
+        channel = next(one for one in channels(self.session.network) if one.name == self.channel)
+        return replace(trial, peers=tuple(known), participants=list_all_participants(self.session.network, channel))
 
     async def _discover(self, queries: Sequence[bytes], signer: Signer) -> list[bytes]:
         connection = await connect_node(self.session)
