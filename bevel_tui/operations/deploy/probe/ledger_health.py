@@ -19,6 +19,7 @@ from bevel_tui.clusters.measure_pods import measure_pods
 from bevel_tui.clusters.nodes.node_queries import query_contracts, query_nodes, recount_requests
 from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
+from bevel_tui.diagnosis.health.client_trials import PLAN_STEP
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.located_checks import list_revised_checks
@@ -72,7 +73,7 @@ async def check_ledger_health(
         (line,) = list_ledger_lines(snapshot)
         attempts += 1
         health = evaluate_health(snapshot, snapshot.networks[0])
-        awaits_others = holds_lease and _has_missing_operator(proposal, health)
+        awaits_others = holds_lease and (_has_missing_operator(proposal, health) or _is_waiting_for_partner(health))
         is_lasting = is_unchanged and all(state.settled <= snapshot.taken for state in health.nodes)
         is_final = (awaits_others or is_lasting) if line.status == "failed" else attempts > 1
         if _SEVERITY.get(line.status, 0) <= worst_other or is_final or loop.time() + _RETRY_INTERVAL_SECONDS > deadline:
@@ -91,6 +92,15 @@ def _has_missing_operator(proposal: Proposal, health: Health) -> bool:
     others = {organization.name for organization in proposal.network.organizations if not organization.managed}
     nodes = [state.node for state in health.nodes if state.node.organization in others]
     return bool(others) and not (nodes and all(health.verdict.find(node).code == "working" for node in nodes))
+
+
+def _is_waiting_for_partner(health: Health) -> bool:
+    """Return whether only contracts that need a partner are down. It can only approve them after the deployment."""
+    stopped = [count for count in health.verdict.quorums if count.answer == "no"]
+    has_other_fault = (
+        health.is_split or health.is_obstructed or any(one.step != PLAN_STEP for one in health.broken_links)
+    )
+    return bool(stopped) and not has_other_fault and all(count.service.needs_partners for count in stopped)
 
 
 async def _add_contract_responses(
