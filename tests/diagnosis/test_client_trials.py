@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.client_trials import describe_untested
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.reachability.channel_health import evaluate_channels
-from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_WRITER, ClientTrial, KnownPeer
+from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_MEMBER, NOT_WRITER, ClientTrial, KnownPeer
 from bevel_tui.records.snapshot import LedgerMetrics
 from tests.diagnosis.ledger_snapshots import HEALTHY, JUST_NOW, NOW, TWO, describe, read_line, take
 from tests.diagnosis.request_counters import count, list_roots, write_calls
@@ -97,6 +97,16 @@ def test_a_denial_only_blocks_its_organization():
     snapshot = ask(SERVED, replace(UNPLANNED, reason=NOT_WRITER, peers=()), only="carrier")
     assert read_line(snapshot) == ("failed", "yes", "carrier")
     assert list_roots(snapshot) == [("LEDGER-DENIED", "error")]
+
+
+@pytest.mark.parametrize(("since", "severity"), [(0.0, "warning"), (5.0, "error")], ids=["catching up", "stuck"])
+def test_a_peer_may_not_have_reached_the_block_that_admits_its_organization(since, severity):
+    snapshot = take(describe(*TWO), HEALTHY)
+    figures = (replace(one, height=9000) if one.organization == "maker" else one for one in snapshot.ledgers)
+    snapshot = replace(snapshot, ledgers=tuple(replace(one, since=since) for one in figures))
+    refusal = replace(SERVED, outcome="refused", reason=NOT_MEMBER, refusals=2)
+    findings = diagnose(ask(refusal, only="carrier", snapshot=snapshot)).findings
+    assert [one.severity for one in findings if one.code == "LEDGER-DENIED"] == [severity]
 
 
 def test_a_refused_collection_is_reported_but_does_not_stop_the_chaincode():

@@ -12,6 +12,7 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.health.model import Answer, BrokenLink
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
+from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_WRITER, ClientTrial
 from bevel_tui.records.text.enumerations import join_names
 
@@ -127,9 +128,18 @@ def describe_refusal(state: NodeState, trial: ClientTrial) -> str:
     return f"{state.node} cannot find endorsers for {subject} on channel {trial.channel}"
 
 
+def is_catching_up(state: NodeState, channel: str, states: Sequence[NodeState]) -> bool:
+    """Return whether a peer is still committing old blocks, and therefore applies the channel's old configuration."""
+    figures = state.find_figures(channel) if channel else None
+    if figures is None:
+        return False
+    lag = evaluate_channels(one for other in states for one in other.figures)[channel].find_lag(figures)
+    return lag is not None and not lag.is_stuck
+
+
 def is_confirmed(state: NodeState, trial: ClientTrial, states: Sequence[NodeState]) -> bool:
     """Return whether one of `list_refusals` is a fault."""
-    if trial.refusals < _REPEATED:
+    if trial.refusals < _REPEATED or is_catching_up(state, trial.channel, states):
         return False
     if trial.reason == NOT_WRITER and trial.signer == "admin":  # a policy may admit clients but no administrators
         has_served_clients = any(counts.step == "endorsement" and counts.passed_at for counts in state.requests)

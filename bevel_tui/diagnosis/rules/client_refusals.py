@@ -14,6 +14,7 @@ from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.health.client_trials import (
     LOAD_STEP,
     describe_refusal,
+    is_catching_up,
     is_confirmed,
     list_own_refusals,
     list_trials,
@@ -191,6 +192,9 @@ def _explain_refusal(
     if trial.stage == "wallet":
         remedy = Remedy(_COMPARE_OPTIONS, bevel_tui_command(network.name, "plan --diff"))
         return f"The result is: {quote(trial.detail).rstrip('.')}.", remedy
+    if is_catching_up(state, trial.channel, health.nodes):
+        remedy = Remedy("Wait until it has caught up, then run:", bevel_tui_command(network.name, "diagnose"))
+        return "It is still catching up, so it may not have the channel's current configuration yet.", remedy
     if trial.reason == NOT_WRITER:
         return "Their certificates are valid, but they are not among the channel's writers.", Remedy(_RESTORE_WRITERS)
     if trial.reason == NOT_MEMBER:
