@@ -6,19 +6,15 @@ Failures are mapped to states, so that diagnosis rules do not have to parse mess
 from __future__ import annotations
 
 import time
-from email.utils import parsedate_to_datetime
-from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.server_clock import read_skew
 from bevel_tui.clusters.kube.transport import read_document
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import Access, AccessState
-
-if TYPE_CHECKING:
-    import aiohttp
 
 _STATES: dict[Code, AccessState] = {
     Code.CONTEXT_UNKNOWN: "no-context",
@@ -43,7 +39,7 @@ async def measure_access(client: KubeClient) -> Access:
             if response.status in {401, 403}:
                 raise ApiError(response.status, "Unauthorized", "the API server rejected the credentials")
             document = await read_document(response) if response.status == 200 else {}
-            skew = _measure_skew(response)
+            skew = read_skew(response)
     except (aiohttp.ClientError, OSError, TimeoutError) as error:
         raise ApiError(0, "Unreachable", str(error) or "no response within 10 s") from None
     if response.status >= 500:  # the error may be transient, so try again
@@ -59,14 +55,6 @@ async def _read_identity(client: KubeClient) -> str:
         if error.status == 401:
             raise
         return ""
-
-
-def _measure_skew(response: aiohttp.ClientResponse) -> float | None:
-    """Return how many seconds the server's clock is ahead, based on the Date header, which has one-second resolution."""
-    try:
-        return parsedate_to_datetime(response.headers["Date"]).timestamp() + 0.5 - time.time()
-    except (KeyError, ValueError, TypeError):
-        return None
 
 
 def describe_unusable_access(error: BevelError) -> Access:

@@ -14,7 +14,8 @@ from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.server_clock import measure_skew
 from bevel_tui.clusters.measure_pods import measure_pods
 from bevel_tui.clusters.nodes.node_queries import query_contracts, query_nodes, recount_requests
 from bevel_tui.clusters.shared_connections import end_observation
@@ -24,6 +25,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.located_checks import list_revised_checks
 from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.relations.clocks import read_cluster_time
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
@@ -34,7 +36,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.objects import KubeObject, Object
-from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ProcessQueryResult, ReleaseState, Snapshot
+from bevel_tui.records.snapshot import Access, ClusterSnapshot, NetworkFacts, ProcessQueryResult, ReleaseState, Snapshot
 from bevel_tui.tasks import gather_all, gather_or_stop
 
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
@@ -209,9 +211,13 @@ async def _read_cluster(network: NetworkFacts, access: ConnectedCluster, *, hold
     lists = await gather_or_stop(*(_list_objects(access.client, kind, *request) for kind, request in requests.items()))
     objects = {kind: listed for kind, listed in zip(requests, lists, strict=True) if listed is not None}
     is_simulated = access.simulation is not None
-    return ClusterSnapshot(
+    cluster = ClusterSnapshot(
         access.name, time.time(), objects, context=access.context, simulated=is_simulated, namespaces=tuple(namespaces)
     )
+    # the ages of blocks and pods, and the times in signed requests, use the cluster's clock
+    if isinstance(access.client, KubeClient):
+        cluster = replace(cluster, access=Access(skew=await measure_skew(access.client)))
+    return replace(cluster, now=read_cluster_time(cluster))
 
 
 async def _add_installations(network: NetworkFacts, cluster: ClusterSnapshot, client: ClusterClient) -> ClusterSnapshot:

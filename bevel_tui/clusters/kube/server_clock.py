@@ -1,0 +1,32 @@
+"""Compare an API server's clock with this machine's."""
+
+from __future__ import annotations
+
+import time
+from email.utils import parsedate_to_datetime
+from typing import TYPE_CHECKING
+
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
+
+if TYPE_CHECKING:
+    import aiohttp
+
+
+def read_skew(response: aiohttp.ClientResponse) -> float | None:
+    """Return how many seconds the server's clock is ahead, based on the Date header, which has one-second resolution."""
+    try:
+        return parsedate_to_datetime(response.headers["Date"]).timestamp() + 0.5 - time.time()
+    except (KeyError, ValueError, TypeError):
+        return None
+
+
+async def measure_skew(client: KubeClient) -> float | None:
+    """Send a small request and return its `read_skew`, or None if it fails."""
+    import aiohttp
+
+    try:
+        async with await client.open("GET", "/version", timeout=aiohttp.ClientTimeout(total=10)) as response:
+            await response.read()
+            return read_skew(response)
+    except (ApiError, aiohttp.ClientError, OSError):
+        return None
