@@ -143,6 +143,12 @@ def test_what_was_not_asked_is_named_and_changes_no_verdict():
     assert describe_untested(nodes) == "requests as a client of carrier, because you need permission"
 
 
+def test_requests_that_ran_out_of_time_are_named_as_untested():
+    snapshot = ask(only="carrier")
+    nodes = evaluate_health(snapshot, snapshot.networks[0]).nodes
+    assert describe_untested(nodes) == "requests as a client of carrier, because carrier/peer0 gave no result in time"
+
+
 @pytest.mark.parametrize(
     ("trials", "code", "blocked"),
     [((), "FailedPrecondition", "carrier"), ((SERVED, PLANNED), "FailedPrecondition", ""), ((SERVED, PLANNED), "Aborted", "carrier")],

@@ -216,6 +216,7 @@ def describe_untested(states: Sequence[NodeState]) -> str:
     """
     tested = set()
     reasons: dict[str, str] = {}
+    has_trials = any(map(list_trials, states))
     for state in states:
         if state.state != "ready" or not state.node.managed:
             continue
@@ -225,6 +226,8 @@ def describe_untested(states: Sequence[NodeState]) -> str:
             reasons.setdefault(state.node.organization, detail)
         elif trials:
             tested.add(state.node.organization)
+        elif has_trials and state.node.role == "peer" and state.has_answered and state.figures:
+            reasons.setdefault(state.node.organization, f"{state.node} gave no result in time")
     untested = {organization: reason for organization, reason in reasons.items() if organization not in tested}
     if untested:
         names = join_names(list(untested), most=3)
