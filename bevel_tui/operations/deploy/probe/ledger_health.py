@@ -92,7 +92,8 @@ async def check_ledger_health(
 def _has_missing_operator(proposal: Proposal, health: Health) -> bool:
     """Return whether another operator may not have deployed its nodes yet, which is no failure of this deployment."""
     others = {organization.name for organization in proposal.network.organizations if not organization.managed}
-    nodes = [state.node for state in health.nodes if state.node.organization in others]
+    # Nothing shows whether their chaincode servers run.
+    nodes = [one.node for one in health.nodes if one.node.organization in others and one.node.role != "chaincode"]
     return bool(others) and not (nodes and all(health.verdict.find(node).code == "working" for node in nodes))
 
 
