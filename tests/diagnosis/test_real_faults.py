@@ -68,6 +68,7 @@ FIRST_CAUSES = {
     "fabric-partition.snapshot": "NET-PARTITION link east>west west>east",
     "fabric-peer-disk-full": "PVC-FULL nodes carrier/peer0",
     "fabric-read-only-orderers": "POD-CRASH nodes supplychain/orderer1",
+    "fabric-stale-override-after-restart": "DNS-OVERRIDE cluster west",
     "fabric-removed-orderers": "LEDGER-CHANNEL nodes supplychain/orderer2",
     "fabric-wrong-package-id": "CHANGED nodes carrier/cc-asset-transfer-basic",
     "fabric-wrong-tls-secret": "TLS-SERVED gateway west",

@@ -22,6 +22,7 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import find_age
 from bevel_tui.diagnosis.messages.failed_connections import FAILED_DIAL, classify_connection_error
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.trace.elimination import HERE, Observation, TransferSize
 from bevel_tui.reachability.trace.failures import read_outcome
 from bevel_tui.reachability.trace.hops import list_traced_suspects
@@ -235,6 +236,21 @@ def _read_log(
         logged = Observation("log", state.cluster, "", outcome, port=port, size=size, age=age, error=match[0])
         if name in gateways:
             yield replace(logged, cluster=gateways[name], address=name)
+        elif dial and is_ip(name):
+            yield from _find_wrong_records(snapshot, network, line, replace(logged, error=f"dial tcp {match[0]}"))
         else:
             targets = {one.cluster for one in network.endpoints if one.host == name and port in (0, one.port)}
             yield from (replace(logged, cluster=target, host=name) for target in targets)
+
+
+def _find_wrong_records(
+    snapshot: Snapshot, network: NetworkFacts, line: str, logged: Observation
+) -> Iterator[Observation]:
+    """Yield a wrong DNS answer if a log line names one of the network's hosts, but another address was dialled."""
+    for endpoint in network.endpoints:
+        if f"{endpoint.host}:{logged.port}" in line:
+            compared = _compare_address(
+                snapshot, network, replace(logged, cluster=endpoint.cluster, host=endpoint.host)
+            )
+            if compared.outcome == "wrong-record":
+                yield compared

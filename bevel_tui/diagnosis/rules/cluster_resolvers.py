@@ -67,7 +67,8 @@ def _list_failed_lookups(health: Health, cluster: str) -> list[Observation]:
     """Return the failed lookups of a cluster's nodes, if these nodes are affected now."""
     failures = (fault.failure for fault in health.faults if fault.suspects and fault.failure.origin == cluster)
     lookups = [one for one in failures if one.outcome in LOOKUP_FAILURES and one.source != "probe"]
-    is_current = cluster in health.dns_failures or any(one.source == "relay" for one in lookups)
+    has_failing_clients = any(one.link == "requests" and one.state.cluster == cluster for one in health.broken_links)
+    is_current = cluster in health.dns_failures or has_failing_clients or any(one.source == "relay" for one in lookups)
     return lookups if is_current else []
 
 
