@@ -16,6 +16,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import issue_certificate, make_subject
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.ledgers.fabric.outside_changes import update_channel
 from tests.sandbox.manifests import operator_kind
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.story_steps import refuse, succeed, told
@@ -154,3 +155,24 @@ async def test_a_deviating_user_is_not_revoked_without_consent(operator: Operato
     write_users(operator, BOB, ALICE)
     await operator.deploy()
     assert not list_refusing(operator, without_attributes)
+
+
+@pytest.mark.repeated
+@told("fabric", 1)
+async def test_revocations_outlast_the_manual_removal_of_their_organization(operator: Operator) -> None:
+    def write_members(*users) -> None:
+        write_users(operator, *users)
+        preset = copy.deepcopy(operator.preset)
+        preset["organizations"][0]["fabric"]["peers"] = 1
+        operator.write_preset(preset, "a second member")
+
+    write_members(BOB)
+    await succeed(operator)
+    revoked = read_secret(operator, "bob-msp")
+    write_members()
+    await succeed(operator, f"{DEPLOY} --allow-destructive user/beta/bob")
+    channel = operator.world.ledger(Ledgers).channels["one"]
+    update_channel(operator.world, channel, "Application/members", lambda one: one.members.pop("Org1MSP"))
+    del channel.revocations["Org1MSP"]
+    await succeed(operator)
+    assert list_refusing(operator, revoked) == {"one"}

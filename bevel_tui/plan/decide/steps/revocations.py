@@ -95,9 +95,10 @@ def _may_be_missing_lists(proposal: Proposal, org: OrganizationCertificates, rec
     """Return whether a channel may be missing some of the organization's revocation lists.
 
     The record is not trusted if the CA is being reinstalled, because the record or the ledger may then have been
-    restored from a backup.
+    restored from a backup. An organization that was removed by hand returns to its channel without any lists.
     """
-    if not is_published(org, record) or (record.lists and proposal.returning.rewound_to):
+    is_joining = any((one.code, one.subject) == ("member-joins", org.organization.name) for one in proposal.effects)
+    if not is_published(org, record) or (record.lists and (proposal.returning.rewound_to or is_joining)):
         return True
     if not record.lists and not user_states.find_users(org):
         return False
