@@ -11,6 +11,7 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.chain_facts import read_chain_facts
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
+from bevel_tui.diagnosis.health.stop_states import find_stop_objection
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states, read_shape
 from bevel_tui.platforms.ethereum.node_figures import describe_metrics
 from bevel_tui.reachability.ledger_facts import UNNAMED
@@ -119,6 +120,18 @@ def test_a_new_validator_that_missed_one_turn_is_not_missing():
 def test_our_own_validator_that_responds_but_misses_its_turns_is_named():
     (root,) = diagnose(observe(make_blocks(absent=[OURS[2]]))).roots
     assert (root.code, root.name, root.effect) == ("LEDGER-TURNS", "validator-shop-1", "restarts")
+
+
+def test_a_validator_that_misses_its_turns_counts_if_the_blocks_need_its_vote():
+    snapshot = observe(make_blocks(absent=OURS[:3]), hung=["bank/validator-1", "bank/validator-2"])
+    network = snapshot.networks[0]
+    health = evaluate_health(snapshot, network)
+    running = [state.node for state in health.nodes if state.node.role == "validator" and state.has_answered]
+    assert health.answer == "yes"
+    assert [bool(find_stop_objection(snapshot, network, node)) for node in running] == [True] * 4
+    snapshot = observe(make_blocks(absent=OURS[:3]))
+    assert evaluate_health(snapshot, snapshot.networks[0]).reason == "3 validators keep missing their turn"
+    assert list_codes(snapshot) == ["LEDGER-TURNS"] * 3
 
 
 def test_turns_before_a_restart_do_not_count():

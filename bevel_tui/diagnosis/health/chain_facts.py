@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from bevel_tui.diagnosis.health.chain_validators import Seat, ValidatorSet, find_history, find_validator_set
 from bevel_tui.diagnosis.health.judge.evidence import Obstacle
-from bevel_tui.diagnosis.health.model import Participation
+from bevel_tui.diagnosis.health.model import Answer, Participation
 from bevel_tui.diagnosis.health.waiting_transactions import WaitingGroup, list_untested_parts, list_waiting
 from bevel_tui.diagnosis.relations.clocks import correct_block_age
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
@@ -89,6 +89,10 @@ def _list_testimony(validators: ValidatorSet, *, is_running: bool) -> Iterator[t
         if seat.state is not None and seat.state.state == "down":
             continue
         if seat.is_missing:
-            yield node, Participation("no", "missed-turns", describe_missed_turns(seat))
+            # A validator can vote without proposing. If the chain runs on such votes, a stop would halt it.
+            answer: Answer = "no"
+            if is_running and validators.has_unseen_votes:
+                answer = "yes" if seat.state is not None and seat.state.has_answered else "unknown"
+            yield node, Participation(answer, "missed-turns", describe_missed_turns(seat))
         elif seat.is_proposing and is_running and not node.managed:
             yield node, Participation("yes", "working")

@@ -75,6 +75,11 @@ class ValidatorSet:
         return tuple(seat for seat in self.seats if seat.is_missing)
 
     @property
+    def has_unseen_votes(self) -> bool:
+        """Whether the newest blocks needed the votes of some validators that keep missing their turn."""
+        return len(self.seats) - len(self.missing) < self.needed
+
+    @property
     def voters(self) -> ListedVoters:
         """The set as a list of nodes and of addresses that no node of the preset has."""
         nodes = [seat.state.node for seat in self.seats if seat.state is not None]

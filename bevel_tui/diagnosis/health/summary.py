@@ -105,7 +105,7 @@ def _describe_missing_votes(health: Health) -> str:
     if count is None:
         return ""
     findings = (health.verdict.find(node) for node in count.service.quorum.list_nodes())
-    reasons = [finding.reason for finding in findings if (finding.answer, finding.code) == ("no", "missed-turns")]
+    reasons = [finding.reason for finding in findings if finding.code == "missed-turns"]
     if not reasons:
         return ""
     clause = reasons[0] if len(reasons) == 1 else f"{len(reasons)} validators keep missing their turn"

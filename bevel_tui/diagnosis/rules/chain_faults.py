@@ -102,7 +102,8 @@ def _report_turns(
 
 def _describe_margin(health: Health, validators: ValidatorSet) -> str:
     voting = len(validators.seats) - len(validators.missing)
-    sentence = f"A block needs {validators.needed} of {len(validators.seats)} validators, and {voting} are voting"
+    activity = "proposing" if validators.has_unseen_votes else "voting"
+    sentence = f"A block needs {validators.needed} of {len(validators.seats)} validators, and {voting} are {activity}"
     count = health.verdict.find_consensus()
     is_spread = len({state.cluster for state in health.nodes}) > 1
     if count is None or count.answer == "no" or not is_spread:
