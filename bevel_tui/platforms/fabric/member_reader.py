@@ -7,6 +7,7 @@ msp/msp_config.proto].
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import secrets
 import time
@@ -30,6 +31,7 @@ from bevel_tui.platforms.fabric.names import chaincodes, channels, fabric_roles,
 from bevel_tui.protobuf import read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError
 from bevel_tui.records.errors import BevelError
+from bevel_tui.tasks import run_tasks
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.access.contract_access import ContractAccess
@@ -40,27 +42,50 @@ _GROUPS = 2
 _VALUES = 3
 _POLICIES = 4
 _DEFINITION_SECONDS = 3.0
+#: how many seconds to wait for the other organizations once every channel has been read
+_GRACE_SECONDS = 1.0
 
 
 async def read_members(network: Network, access: ContractAccess) -> dict[str, dict[str, str]]:
-    """Return each channel's members (see `MemberReader.read_members`), omitting channels that no managed peer reports."""
+    """Return each channel's members (see `MemberReader.read_members`), omitting channels that no managed peer reports.
+
+    The newest of the organizations' responses counts. A peer may be behind, and one whose organization was removed
+    never gets the block that says so.
+    """
     if has_system_channel(network):
         raise LedgerUnreadable("Fabric 2.2 peers do not have the Gateway service")
-    lists: dict[str, dict[str, str]] = {}
-    unread = {channel.name: channel.participants for channel in channels(network)}
-    for organization in network.organizations:
-        names = [name for name, participants in unread.items() if organization.name in participants]
+    responses: dict[str, list[dict[str, dict[str, str]]]] = {}
+
+    async def ask(organization: Organization) -> None:
+        names = [channel.name for channel in channels(network) if organization.name in channel.participants]
         if not names or not _has_usable_peer(organization, access):
-            continue
+            return
         with contextlib.suppress(BevelError):
             async with open_gateway(network, access, organization) as gateway:
                 for name in names:
                     with contextlib.suppress(BevelError, KeyError):
-                        lists |= await _read_channel(network, gateway, name)
-                        del unread[name]
-    if not lists:
+                        lists = await _read_channel(network, gateway, name)
+                        responses.setdefault(name, []).append(lists)
+
+    async with run_tasks(*map(ask, network.organizations)) as tasks:
+        for finished in asyncio.as_completed(tasks):
+            await finished
+            if len(responses) == len(channels(network)):
+                await asyncio.wait(tasks, timeout=_GRACE_SECONDS)
+                break
+    if not responses:
         raise LedgerUnreadable("no peer returned a channel configuration")
-    return lists
+    return {name: values for own in responses.values() for name, values in max(own, key=_rank_by_progress).items()}
+
+
+def _rank_by_progress(lists: dict[str, dict[str, str]]) -> tuple[int, int]:
+    """Return the sequence of a channel's configuration, and the sum of those of its definitions, which follow it."""
+    configuration, *definitions = (int(values[SEQUENCE]) for values in lists.values() if _has_sequence(values))
+    return configuration, sum(definitions)
+
+
+def _has_sequence(values: dict[str, str]) -> bool:
+    return values.get(SEQUENCE, "").isdecimal()
 
 
 async def _read_channel(network: Network, gateway: PeerGateway, channel: str) -> dict[str, dict[str, str]]:
