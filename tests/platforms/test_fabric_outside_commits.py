@@ -8,12 +8,12 @@ import pytest
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.common.permanent_facts import LedgerLists
+from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
 from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition_list
 from bevel_tui.platforms.fabric.configuration.definition_settings import list_preset_settings
 from bevel_tui.platforms.fabric.definitions.committed import Definition
 from bevel_tui.platforms.fabric.patch_names import LEDGER_SEQUENCE
-from tests.platforms.fabric_records import deployed, releases
+from tests.platforms.fabric_records import deployed, releases, stored
 
 POLICY = "OR('carrierMSP.peer')"
 IMAGE = {"external": {"image": "example.test/assets:1"}}
@@ -78,6 +78,18 @@ def test_a_chaincode_from_source_has_a_fixed_sequence_only_for_its_revert():
     assert plan_commit(changed, network) == (8, ["setting-reverted"])
     assert plan_commit(deployed(network, changed), network) == (8, [])
     assert plan_commit(deployed(network, changed), make_network(**SOURCE | {"version": "h000000002"})) == (None, [])
+    assert plan_commit(deployed(network, changed), make_network(**IMAGE, sequence=9, version="2")) == (9, [])
+
+
+@pytest.mark.parametrize(("ledger", "expected"), [((7,), (8, ["setting-reverted"])), ((9, None), (None, []))])
+def test_a_revert_that_failed_before_its_commit_is_not_recorded(ledger, expected):
+    network = make_network(**SOURCE)
+    complete = deployed(network)
+    seen = {name: Installed("done", step.values) for name, step in releases(network, complete).items()}
+    begun = observe(complete, 7, SOURCE["version"]).after(network).as_begun(complete)
+    interrupted = stored(begun.settle(seen))
+    sequence, *policy = ledger
+    assert plan_commit(observe(interrupted, sequence, SOURCE["version"], *policy), network) == expected
 
 
 def test_a_network_with_other_operators_only_gets_a_warning():

@@ -116,7 +116,8 @@ def plan_definitions(recorded: Definitions, network: Network, sequences: Mapping
         elif wanted.content == known.content:
             definitions[place] = replace(wanted, state=known.state, replaces=known.replaces)
         else:
-            definitions[place] = replace(wanted, first=wanted.first if wanted.sequence else 1, replaces=known)
+            is_counted = wanted.sequence and known.sequence  # with `source`, an offset only applies to one revert
+            definitions[place] = replace(wanted, first=wanted.first if is_counted else 1, replaces=known)
     return definitions
 
 
@@ -137,7 +138,9 @@ def settle_definition(tried: Definition, commit: Installed, stated_ids: Mapping[
     installed = _read_values(commit.values, tried, stated_ids)
     if installed is None:
         return replace(tried, state="unknown")
-    if (installed.sequence, installed.version) == (tried.sequence, tried.version or installed.version):
+    # the release of a reverted definition from `source` differs only in the channel's number
+    has_same_number = (installed.sequence, installed.first) == (tried.sequence, tried.first)
+    if has_same_number and installed.version == (tried.version or installed.version):
         is_done = commit.progress == "done"
         return replace(tried, state="done", replaces=None) if is_done else replace(tried, state="unknown")
     if tried.state == "unknown":
@@ -154,6 +157,7 @@ def _read_values(values: Mapping[str, Any], tried: Definition, stated_ids: Mappi
         return replace(
             tried,
             sequence=tried.sequence and int(chaincode_values["sequence"]) + tried.first - 1,
+            first=tried.first if tried.sequence else 2 - int(chaincode_values["sequence"]),
             version=str(chaincode_values["version"]),
             endorsement=chaincode_values["endorsementpolicies"].strip('\\"') or None,
             collections=tuple(Collection(**entry) for entry in collections),
