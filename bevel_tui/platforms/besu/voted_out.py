@@ -44,5 +44,5 @@ def describe_voted_out(recorded_state: PermanentFacts, wanted: Network) -> Itera
             result = f"a manual change to the validators was reverted: {name} was voted in again"
             yield make_effect(SETTING_REVERTED, name, sentence, "warning", result=result)
         else:
-            sentence = f"{name} was voted out; it stays out until more than half of the validators vote for it again"
+            sentence = f"{name} is not a validator on the ledger until more than half of the validators vote for it"
             yield make_effect(SETTING_DIFFERS, name, sentence, "warning")
