@@ -9,7 +9,7 @@ from aiohttp import web
 from aiohttp.test_utils import RawTestServer
 
 from bevel_tui import api
-from bevel_tui.platforms.common.node_questions import NodeReport
+from bevel_tui.platforms.common.node_questions import NodeReply
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.ethereum.activity.headers import summarize_block
 from bevel_tui.platforms.ethereum.activity.node_question import ask_node
@@ -42,7 +42,7 @@ class FakeNode:
     broken_method: str = ""
     network = api.load("besu-one-cluster")
     node = LedgerNode("bank", "east", "bank-bes", "member-1", "member")
-    earlier = NodeReport()
+    earlier = NodeReply()
     target = None
 
     async def read_figures(self):

@@ -14,7 +14,7 @@ from bevel_tui.operations.watch.pulse_sampler import is_missing_blocks
 from bevel_tui.platforms.fabric.health.node_figures import read_page
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.snapshot import LedgerMetrics
-from bevel_tui.views.dashboard.pulse_chains import ChainFacts
+from bevel_tui.views.dashboard.pulse_chains import PulseChainFacts
 from bevel_tui.views.dashboard.pulse_chart import ChainPulse, draw_pulse
 from bevel_tui.views.dashboard.pulse_history import KEPT_SECONDS, PulseHistory
 from bevel_tui.views.situation.model import Outage
@@ -23,7 +23,7 @@ from bevel_tui.views.text_width import Canvas
 from tests.ui.dashboard.recorded import partitioned
 
 ORDERS = ChainKey("trade", "orders")
-WORKING = ChainFacts(is_working=True)
+WORKING = PulseChainFacts(is_working=True)
 
 
 def read_busy(start: int, end: int, **changes: object) -> list[ChainReading]:
@@ -98,7 +98,7 @@ def test_a_channel_without_blocks_is_idle_only_while_it_works_and_is_sampled() -
     readings = read_still(0, 40)
     assert draw_chain(readings, 40)[0] == f"Transactions  {'▁' * 40}  idle"
     assert draw_chain(readings, 40, state="down")[0].endswith("  down")
-    assert draw_chain(readings, 40, facts=ChainFacts(is_working=False))[0].endswith("  0 tx/s")
+    assert draw_chain(readings, 40, facts=PulseChainFacts(is_working=False))[0].endswith("  0 tx/s")
     assert draw_chain(readings, 60)[0].endswith("·  unknown")
 
 
@@ -120,7 +120,7 @@ def test_an_outage_of_one_channel_leaves_the_other_idle() -> None:
     outages = [Outage(20, 40, spared=list_spared_channels(health))]
     chains = []
     for channel in ("audit", "allchannel"):
-        facts = ChainFacts(is_working=is_channel_working(health, channel))
+        facts = PulseChainFacts(is_working=is_channel_working(health, channel))
         chains.append(ChainPulse(ChainKey("trade", channel), facts, record(read_still(0, 40)), outages, "down"))
     idle, down, _ = map(strip_styles, draw_pulse(chains, 40, Canvas(80, 3)))
     assert idle.endswith("▁  idle, block 0")

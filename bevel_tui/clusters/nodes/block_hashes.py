@@ -23,7 +23,7 @@ from bevel_tui.clusters.nodes.node_sessions import (
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.network.ledger_forks import ChannelHashes, list_next_queries
 from bevel_tui.platforms.common.module_protocols import HashReader
-from bevel_tui.platforms.common.node_questions import NodeSession, NotAskedError
+from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.ledger_facts import HASH_DIGITS
@@ -160,7 +160,7 @@ class HashQuerier:
         return {}
 
     @asynccontextmanager
-    async def _open_session(self, state: NodeState | NodePod) -> AsyncIterator[NodeSession]:
+    async def _open_session(self, state: NodeState | NodePod) -> AsyncIterator[QuestionSession]:
         client = self.clients[state.cluster]
         offset = self.clock_offsets.get(state.cluster, 0.0)
         async with (

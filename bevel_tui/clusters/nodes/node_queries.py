@@ -43,7 +43,7 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
-from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, NotAskedError
+from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
 from bevel_tui.reachability.channel_health import STUCK, evaluate_channels
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.protocols.dialer import Dialer
@@ -328,7 +328,7 @@ async def _query_all(
         failed = {state.node for (state, _), reply in zip(queries, replies, strict=True) if _is_lost(reply)}
         reports = {}
         for node, task in zip(sessions, asking, strict=True):
-            reports[node] = NodeReport() if node in failed and not task.done() else await task
+            reports[node] = NodeReply() if node in failed and not task.done() else await task
         relayed = await gather_or_stop(*relays)
     answers = list(chain(*relayed))
     slow_clusters = set()
@@ -385,7 +385,7 @@ class _NodeQuerier:
     clients: Mapping[str, ClusterClient]
     preset: Network
     requests: dict[_Start, tuple[RequestCounts, ...]]
-    reports: Mapping[_Start, NodeReport]
+    reports: Mapping[_Start, NodeReply]
     #: set when the nodes have had a moment to report their metrics
     has_figures: asyncio.Event = field(default_factory=asyncio.Event)
     figures: dict[str, tuple[LedgerMetrics, ...]] = field(default_factory=dict)
@@ -408,7 +408,7 @@ class _NodeQuerier:
         requests = {_identify_answer(answer): answer.requests for answer in earlier.answers if answer.requests}
         reports = {}
         for answer in earlier.answers:
-            report = NodeReport(answer.trials, answer.activity, answer.configurations)
+            report = NodeReply(answer.trials, answer.activity, answer.configurations)
             if any(report):
                 reports[_identify_answer(answer)] = report
         return cls(network, shape.metrics, clients, shape.network, requests, reports)
@@ -417,8 +417,8 @@ class _NodeQuerier:
     def seconds(self) -> float:
         return self.preset.probe.timeout
 
-    def open_session(self, state: NodeState, resources: SharedResources) -> NodeSession:
-        earlier = self.reports.get(_identify_start(state), NodeReport())
+    def open_session(self, state: NodeState, resources: SharedResources) -> QuestionSession:
+        earlier = self.reports.get(_identify_start(state), NodeReply())
         client = self.clients[state.cluster]
         offset = self.clock_offsets.get(state.cluster, 0.0)
         return ForwardedSession(
@@ -481,7 +481,7 @@ class _NodeQuerier:
         )
 
     def make_answer(
-        self, state: NodeState, program: Program, reply: ProcessResponse, report: NodeReport
+        self, state: NodeState, program: Program, reply: ProcessResponse, report: NodeReply
     ) -> ProcessQueryResult:
         names = (self.network.name, state.node.organization, state.node.release, program.name)
         answer = ProcessQueryResult(*names, reply.state, reply.detail, state.start, is_unreachable=reply.is_unreachable)
@@ -493,7 +493,7 @@ class _NodeQuerier:
         requests = self.requests[_identify_start(state)] if reply.page else ()
         return _drop_pool_counts(replace(answer, has_metrics=bool(reply.page), requests=requests))
 
-    async def query_partners(self, session: NodeSession, state: NodeState) -> list[ProcessQueryResult]:
+    async def query_partners(self, session: QuestionSession, state: NodeState) -> list[ProcessQueryResult]:
         """Query the other organizations through a node. Return an empty list if the node does not relay requests."""
         relay = self.metrics.relay
         if relay is None or state.node.role != relay.role:
@@ -502,7 +502,7 @@ class _NodeQuerier:
         return await self.relay_reads(session, state, relay, reads, self.seconds) if reads else []
 
     async def relay_reads(
-        self, session: NodeSession, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
+        self, session: QuestionSession, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
     ) -> list[ProcessQueryResult]:
         """Have a node relay the reads, and return the responses."""
         node = state.node

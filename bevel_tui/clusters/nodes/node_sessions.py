@@ -1,4 +1,4 @@
-"""Open the forwarded ports, Secrets and connections that one round of questions needs. See `NodeSession`."""
+"""Open the forwarded ports, Secrets and connections that one round of questions needs. See `QuestionSession`."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from typing import Any, TypeVar
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.relations.clocks import read_cluster_time
-from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, NotAskedError, Question
+from bevel_tui.platforms.common.node_questions import NodeQuestion, NodeReply, NotAskedError, QuestionSession
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.grpc_call import GrpcError
@@ -28,7 +28,7 @@ _Shared = TypeVar("_Shared")
 #: With more lines than a log can have, the limit in bytes selects its beginning.
 _ALL_LINES = 10**9
 _STARTUP_LOG_BYTES = 256 << 10
-_NO_REPORT = NodeReport()
+_NO_REPORT = NodeReply()
 #: how many request timeouts a question may take in total, however many requests it makes
 _QUESTION_TIMEOUTS = 2
 
@@ -74,14 +74,14 @@ async def share_resources() -> AsyncIterator[SharedResources]:
 
 @dataclass(frozen=True, slots=True)
 class ForwardedSession:
-    """A `NodeSession` that reaches the node's pod through the API server."""
+    """A `QuestionSession` that reaches the node's pod through the API server."""
 
     network: Network
     node: LedgerNode
     pod: str
     client: ClusterClient
     resources: SharedResources
-    earlier: NodeReport = _NO_REPORT
+    earlier: NodeReply = _NO_REPORT
     read_round_figures: Callable[[], Awaitable[Sequence[LedgerMetrics]]] | None = None
     #: how many seconds the cluster's clock is ahead of this machine's
     clock_offset: float = 0.0
@@ -120,7 +120,7 @@ class ForwardedSession:
         """Return the data of a Secret in the node's namespace. Raise NotAskedError."""
         return await self.resources.load((self.node.cluster, self.node.namespace, name), lambda: self._get_secret(name))
 
-    async def share(self, open_shared: Callable[[NodeSession], AbstractAsyncContextManager[_Shared]]) -> _Shared:
+    async def share(self, open_shared: Callable[[QuestionSession], AbstractAsyncContextManager[_Shared]]) -> _Shared:
         """Enter `open_shared(self)` for the rest of the round."""
         key = (self.node, open_shared)
         return await self.resources.load(key, lambda: self.resources.enter(self.node, open_shared(self)))
@@ -157,7 +157,7 @@ class ForwardedSession:
         return {key: base64.b64decode(value) for key, value in secret.data.items()}
 
 
-async def ask_questions(session: NodeSession, questions: Sequence[Question], *, is_quiet: bool) -> NodeReport:
+async def ask_questions(session: QuestionSession, questions: Sequence[NodeQuestion], *, is_quiet: bool) -> NodeReply:
     """Ask a node the questions for its role, and merge the reports.
 
     With `is_quiet`, the questions that the node would log are left out, and the earlier report fills the gaps.
@@ -169,14 +169,14 @@ async def ask_questions(session: NodeSession, questions: Sequence[Question], *, 
     activity = next((report.activity for report in reports if report.activity is not None), None)
     configurations = tuple(one for report in reports for one in report.configurations)
     if len(asked) == len(own_questions):
-        return NodeReport(trials, activity, configurations)
+        return NodeReply(trials, activity, configurations)
     earlier = session.earlier
-    return NodeReport(trials or earlier.trials, activity or earlier.activity, configurations or earlier.configurations)
+    return NodeReply(trials or earlier.trials, activity or earlier.activity, configurations or earlier.configurations)
 
 
-async def _ask_question(session: NodeSession, question: Question) -> NodeReport:
+async def _ask_question(session: QuestionSession, question: NodeQuestion) -> NodeReply:
     try:
         async with asyncio.timeout(_QUESTION_TIMEOUTS * session.seconds):
             return await question.ask(session)
     except (NotAskedError, ProbeError, GrpcError, OSError):
-        return NodeReport()
+        return NodeReply()

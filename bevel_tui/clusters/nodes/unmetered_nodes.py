@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.nodes.node_sessions import ForwardedSession, ask_questions, share_resources
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states, read_shape
-from bevel_tui.platforms.common.node_questions import NodeReport
+from bevel_tui.platforms.common.node_questions import NodeReply
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.tasks import gather_all
@@ -25,7 +25,7 @@ async def ask_nodes_without_metrics(
     async with share_resources() as resources:
         sessions = [
             ForwardedSession(
-                shape.network, one.node, one.pod, clients[one.cluster], resources, NodeReport(), _read_no_figures
+                shape.network, one.node, one.pod, clients[one.cluster], resources, NodeReply(), _read_no_figures
             )
             for one in states
         ]

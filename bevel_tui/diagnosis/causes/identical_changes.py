@@ -31,7 +31,7 @@ _MAX_NAMES = 6
 _IRREGULAR_PLURALS = {"Ingress": "Ingresses", "IngressClass": "IngressClasses", "NetworkPolicy": "NetworkPolicies"}
 
 
-class _Edit(NamedTuple):
+class _ObjectEdit(NamedTuple):
     cluster: ClusterSnapshot
     change: ChangedObject
 
@@ -66,11 +66,13 @@ def merge_identical_changes(snapshot: Snapshot, findings: Sequence[FindingDraft]
     return [replace(one, caused_by=replacements.get(one.caused_by, one.caused_by)) for one in kept]
 
 
-def _list_edits(snapshot: Snapshot, network: NetworkFacts) -> list[_Edit]:
+def _list_edits(snapshot: Snapshot, network: NetworkFacts) -> list[_ObjectEdit]:
     edits = []
     for cluster in snapshot.clusters:
         namespaces = network.namespaces.get(cluster.cluster, ())
-        edits += [_Edit(cluster, one) for one in cluster.changed if find_release_namespace(cluster, one) in namespaces]
+        edits += [
+            _ObjectEdit(cluster, one) for one in cluster.changed if find_release_namespace(cluster, one) in namespaces
+        ]
     return edits
 
 
@@ -91,7 +93,7 @@ def _is_identical(first: ChangedObject, second: ChangedObject) -> bool:
 
 
 def _describe_group(
-    snapshot: Snapshot, network: NetworkFacts, finding: FindingDraft, edits: Sequence[_Edit]
+    snapshot: Snapshot, network: NetworkFacts, finding: FindingDraft, edits: Sequence[_ObjectEdit]
 ) -> FindingDraft:
     cluster, change = edits[0]
     plural = _IRREGULAR_PLURALS.get(change.kind, f"{change.kind}s")
@@ -111,7 +113,7 @@ def _describe_group(
     )
 
 
-def _advise_on_group(snapshot: Snapshot, network: NetworkFacts, edits: Sequence[_Edit]) -> Remedy:
+def _advise_on_group(snapshot: Snapshot, network: NetworkFacts, edits: Sequence[_ObjectEdit]) -> Remedy:
     """Prefer a deployment where it undoes the change, because it restarts the nodes in an order that keeps the quorum."""
     change = edits[0].change
     is_adopted = any(
@@ -132,5 +134,5 @@ def _advise_on_group(snapshot: Snapshot, network: NetworkFacts, edits: Sequence[
     return Remedy(f"Undo the change in all {len(edits)} objects.", reduce(ShellCommand.and_then, commands))
 
 
-def _is_release_of(edit: _Edit, release: ReleaseState) -> bool:
+def _is_release_of(edit: _ObjectEdit, release: ReleaseState) -> bool:
     return (release.namespace, release.name) == (edit.change.namespace, edit.change.release)

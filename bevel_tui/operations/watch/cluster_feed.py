@@ -27,7 +27,7 @@ from bevel_tui.diagnosis.rules.dependencies import ROUTES
 from bevel_tui.diagnosis.suspects import Suspects
 from bevel_tui.operations.watch import container_logs, release_and_vault_details
 from bevel_tui.operations.watch.api_access import describe_unusable_access, measure_access
-from bevel_tui.operations.watch.investigation import Evidence, investigate
+from bevel_tui.operations.watch.investigation import FurtherEvidence, investigate
 from bevel_tui.operations.watch.watched_kinds import (
     KINDS,
     WatchedKind,
@@ -117,7 +117,7 @@ class ClusterFeed:
         self._certificates: dict[str, tuple[CertificateFacts, ...]] = {}
         self._vaults: dict[str, VaultHealth] = {}
         self._changes: tuple[ChangedObject, ...] = ()
-        self._evidence = Evidence()
+        self._evidence = FurtherEvidence()
         self._measurements = Measurements()
         self._measured_uids: set[str] = set()
         self._measured_at = 0.0

@@ -48,7 +48,7 @@ from bevel_tui.tasks import gather_or_stop
 
 
 @dataclass(slots=True)
-class Evidence:
+class FurtherEvidence:
     """Additional objects by kind, and log lines by container."""
 
     objects: dict[str, tuple[Object, ...]] = field(default_factory=dict)
@@ -79,13 +79,13 @@ class Evidence:
 
 async def investigate(
     client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[FindingDraft, ...], suspects: tuple[Pod, ...]
-) -> Evidence:
+) -> FurtherEvidence:
     """Collect the evidence for a cluster's findings.
 
     `suspects` are the running pods behind a failing address or ledger.
     """
     reader = LogReader(client, snapshot)
-    evidence = Evidence(logs=await read_overdue_logs(reader, snapshot))
+    evidence = FurtherEvidence(logs=await read_overdue_logs(reader, snapshot))
     related = await read_related_objects(client, snapshot, findings, suspects)
     waits = (
         *find_waits(snapshot, findings),

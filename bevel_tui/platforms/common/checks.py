@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Literal, Protocol
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
-from bevel_tui.platforms.common.node_questions import Question
+from bevel_tui.platforms.common.node_questions import NodeQuestion
 from bevel_tui.platforms.common.pod_commands import FailedNodes, PodRunner
 from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
@@ -189,7 +189,7 @@ class Checks:
     """Set if validators spread over several clusters keep increasing their round timeouts while they have no quorum."""
     node_metrics: Callable[[Network], NodeMetrics | None] = lambda network: None
     """The nodes' metrics. Without them, ledger health is based only on the number of ready pods."""
-    questions: tuple[Question, ...] = ()
+    questions: tuple[NodeQuestion, ...] = ()
     """What to ask the nodes if they have no `node_metrics`."""
     height_query: HeightQuery | None = None
     """For the dashboard's pulse, if the ledger has blocks but neither `node_metrics` nor a `hash_reader`."""

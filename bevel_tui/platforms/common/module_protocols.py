@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.naming import NamedRelease, PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.node_identity import NodeIdentity
-    from bevel_tui.platforms.common.node_questions import NodeSession
+    from bevel_tui.platforms.common.node_questions import QuestionSession
     from bevel_tui.platforms.common.peer_lists import PeerListDrift
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
     from bevel_tui.platforms.common.private_stores import PrivateBlock
@@ -254,11 +254,13 @@ class HashReader(Protocol):
         """Return how many of the newest blocks are not final yet."""
         ...
 
-    async def read_height(self, session: NodeSession) -> int | None:
+    async def read_height(self, session: QuestionSession) -> int | None:
         """Return the number of a node's latest block. This is only called on platforms without metrics."""
         ...
 
-    async def read_hashes(self, session: NodeSession, blocks: Sequence[tuple[str, int]]) -> dict[tuple[str, int], str]:
+    async def read_hashes(
+        self, session: QuestionSession, blocks: Sequence[tuple[str, int]]
+    ) -> dict[tuple[str, int], str]:
         """Return the hashes in hex by (channel, number), omitting the blocks that the node doesn't return."""
         ...
 

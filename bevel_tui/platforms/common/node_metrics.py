@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Container, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from bevel_tui.platforms.common.node_questions import NodeSession, Question
+from bevel_tui.platforms.common.node_questions import NodeQuestion, QuestionSession
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.snapshot import LedgerMetrics, ProcessState, RequestCounts, RequestStep
 
@@ -100,7 +100,7 @@ class Relay:
 
     role: str
     list_partners: Callable[[str], Sequence[RelayedRead]]
-    ask: Callable[[NodeSession, Sequence[RelayedRead], float], Awaitable[Mapping[RelayedRead, ReadOutcome]]]
+    ask: Callable[[QuestionSession, Sequence[RelayedRead], float], Awaitable[Mapping[RelayedRead, ReadOutcome]]]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -141,7 +141,7 @@ class NodeMetrics:
     """The name of the node endpoint that receives transactions."""
     relay: Relay | None = None
     """Required if a node can look healthy even though it cannot open connections."""
-    questions: tuple[Question, ...] = ()
+    questions: tuple[NodeQuestion, ...] = ()
     """What else to ask the nodes that serve metrics."""
 
     def choose_request_timeout(self, timeout: float) -> float:

@@ -1,6 +1,6 @@
 """The interface through which a platform asks its nodes what their metrics do not show.
 
-All questions for all nodes run concurrently. The questions for one node get the same `NodeSession`, so they need only
+All questions for all nodes run concurrently. The questions for one node get the same `QuestionSession`, so they need only
 one forwarded port, one connection and one read of each Secret between them.
 """
 
@@ -34,7 +34,7 @@ class NotAskedError(Exception):
         self.reason = reason
 
 
-class NodeReport(NamedTuple):
+class NodeReply(NamedTuple):
     """The answer to a question. Its fields are stored in the node's `ProcessQueryResult`."""
 
     trials: tuple[ClientTrial, ...] = ()
@@ -42,7 +42,7 @@ class NodeReport(NamedTuple):
     configurations: tuple[LedgerConfiguration, ...] = ()
 
 
-class NodeSession(Protocol):
+class QuestionSession(Protocol):
     """Access to one node during one round of questions. Everything is opened on first use, and at most once."""
 
     @property
@@ -58,7 +58,7 @@ class NodeSession(Protocol):
         """The timeout for one request."""
 
     @property
-    def earlier(self) -> NodeReport:
+    def earlier(self) -> NodeReply:
         """What the node reported in the previous round. It is empty if the node has restarted since."""
 
     def read_time(self) -> float:
@@ -79,12 +79,12 @@ class NodeSession(Protocol):
     async def read_secret(self, name: str) -> Mapping[str, bytes]:
         """Return the data of a Secret in the node's namespace. Raise NotAskedError."""
 
-    async def share(self, open_shared: Callable[[NodeSession], AbstractAsyncContextManager[_Shared]]) -> _Shared:
+    async def share(self, open_shared: Callable[[QuestionSession], AbstractAsyncContextManager[_Shared]]) -> _Shared:
         """Enter `open_shared(self)` for the rest of the round. Every caller gets the same value or error."""
 
 
 @dataclass(frozen=True, slots=True)
-class Question:
+class NodeQuestion:
     """A question for every running node that has one of `roles`.
 
     If `ask` raises NotAskedError, ProbeError, GrpcError or OSError, its report is empty. While the ledger is healthy,
@@ -92,5 +92,5 @@ class Question:
     """
 
     roles: frozenset[str]
-    ask: Callable[[NodeSession], Awaitable[NodeReport]]
+    ask: Callable[[QuestionSession], Awaitable[NodeReply]]
     is_logged: bool = True

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 
-from bevel_tui.platforms.common.node_questions import NodeSession
+from bevel_tui.platforms.common.node_questions import QuestionSession
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.reachability.protocols.http import http
@@ -22,19 +22,19 @@ def count_unconfirmed(network: Network) -> int:
     return CLIQUE_DEPTH if read_settings(network).consensus == "clique" else 0
 
 
-async def read_height(session: NodeSession) -> int | None:
+async def read_height(session: QuestionSession) -> int | None:
     """Return the number of the node's latest block."""
     (block,) = await _read_blocks(session, ["latest"])
     return int(block.text("number"), 16)
 
 
-async def read_hashes(session: NodeSession, blocks: Sequence[tuple[str, int]]) -> dict[tuple[str, int], str]:
+async def read_hashes(session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> dict[tuple[str, int], str]:
     """Return the hashes of the blocks that the node has."""
     headers = await _read_blocks(session, [hex(number) for _, number in blocks])
     return {("", int(header.text("number"), 16)): header.text("hash").removeprefix("0x") for header in headers}
 
 
-async def _read_blocks(session: NodeSession, tags: Sequence[str]) -> list[JsonView]:
+async def _read_blocks(session: QuestionSession, tags: Sequence[str]) -> list[JsonView]:
     target = await session.forward_port(PORTS[session.node.role])
     calls = [{"jsonrpc": "2.0", "id": tag, "method": "eth_getBlockByNumber", "params": [tag, False]} for tag in tags]
     headers = {"Content-Type": "application/json"}

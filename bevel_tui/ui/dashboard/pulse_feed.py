@@ -10,7 +10,7 @@ from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.tasks import gather_all, gather_or_stop
 from bevel_tui.views.dashboard.pod_usage import UsageHistory
-from bevel_tui.views.dashboard.pulse_chains import ChainFacts, list_chains
+from bevel_tui.views.dashboard.pulse_chains import PulseChainFacts, list_chains
 from bevel_tui.views.dashboard.pulse_history import PulseHistory
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ class PulseFeed:
 
     def __init__(self, clock: Callable[[], float], *, is_probing: bool = True) -> None:
         self.clock = clock
-        self.chains: dict[ChainKey, ChainFacts] = {}
+        self.chains: dict[ChainKey, PulseChainFacts] = {}
         self.usage = UsageHistory()
         #: Increases whenever `usage` changes
         self.usage_revision = 0
@@ -49,13 +49,13 @@ class PulseFeed:
         self._snapshot = snapshot
         networks = {network.name for network in snapshot.networks}
         # A snapshot may have no height for a chain without channels, even though its nodes report one.
-        chains = {key: ChainFacts() for key in self._histories if key.network in networks and not key.channel}
+        chains = {key: PulseChainFacts() for key in self._histories if key.network in networks and not key.channel}
         chains = dict(sorted((chains | list_chains(snapshot)).items()))
         for chain, facts in chains.items():
             if not self._is_probing:
                 chains[chain] = facts._replace(obstacle=_NOT_PROBING)
             # An unchanged height may be an old result, so it is no sample.
-            elif facts.height is not None and facts.height != self.chains.get(chain, ChainFacts()).height:
+            elif facts.height is not None and facts.height != self.chains.get(chain, PulseChainFacts()).height:
                 self._add_checked_height(chain, facts.height)
         self.chains = chains
 

@@ -11,7 +11,7 @@ from bevel_tui.records.chain_reading import ChainKey
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 
-class ChainFacts(NamedTuple):
+class PulseChainFacts(NamedTuple):
     """The highest block that any node has reported, and why no node's counters can be read, if that is known."""
 
     height: int | None = None
@@ -20,7 +20,7 @@ class ChainFacts(NamedTuple):
     is_working: bool = False
 
 
-def list_chains(snapshot: Snapshot) -> dict[ChainKey, ChainFacts]:
+def list_chains(snapshot: Snapshot) -> dict[ChainKey, PulseChainFacts]:
     """Return the chains of all networks. A ledger without blocks has none."""
     chains = {}
     for network in snapshot.networks:
@@ -31,7 +31,7 @@ def list_chains(snapshot: Snapshot) -> dict[ChainKey, ChainFacts]:
         obstacle = _describe_obstacle(snapshot, network.name)
         for channel in _list_channels(network) or heights:
             is_working = is_channel_working(evaluate_health(snapshot, network), channel)
-            chains[ChainKey(network.name, channel)] = ChainFacts(heights.get(channel), obstacle, is_working)
+            chains[ChainKey(network.name, channel)] = PulseChainFacts(heights.get(channel), obstacle, is_working)
     return chains
 
 

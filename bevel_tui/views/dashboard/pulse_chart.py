@@ -13,7 +13,7 @@ from statistics import median
 from typing import NamedTuple
 
 from bevel_tui.records.chain_reading import ChainKey
-from bevel_tui.views.dashboard.pulse_chains import ChainFacts
+from bevel_tui.views.dashboard.pulse_chains import PulseChainFacts
 from bevel_tui.views.dashboard.pulse_history import Counted, PulseHistory
 from bevel_tui.views.network_state import StateName
 from bevel_tui.views.situation.model import Outage
@@ -47,7 +47,7 @@ class ChainPulse(NamedTuple):
     """Everything that is drawn for a chain. `outages` and `state` come from its network's `Situation`."""
 
     key: ChainKey
-    facts: ChainFacts
+    facts: PulseChainFacts
     history: PulseHistory
     outages: Sequence[Outage] = ()
     state: StateName = "running"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
-from bevel_tui.diagnosis.health.judge.members import Members, describe_unqueried
+from bevel_tui.diagnosis.health.judge.members import ServiceMembers, describe_unqueried
 from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, describe_failures, rank_availability
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.quorums import Service
@@ -32,7 +32,7 @@ def list_entry_nodes(evidence: Evidence) -> dict[str, list[NodeState]]:
 
 
 def judge_clients(
-    members: Members,
+    members: ServiceMembers,
     quorums: Sequence[QuorumCount],
     senders: Mapping[str, Mapping[str, Availability]],
     entries: Sequence[NodeState],
@@ -56,7 +56,7 @@ def judge_clients(
     return min(*verdicts, YES, key=rank_availability)
 
 
-def _judge_path_to_voters(members: Members, service: Service, entry: NodeState) -> Availability:
+def _judge_path_to_voters(members: ServiceMembers, service: Service, entry: NodeState) -> Availability:
     # Clients only reach a channel's voters through their peers, so that is judged with the channel's contracts.
     if service.channel or not any(entry.cluster in cut for cut in members.evidence.cuts):
         return YES

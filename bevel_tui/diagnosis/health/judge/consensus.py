@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from bevel_tui.diagnosis.health.judge.members import Members
+from bevel_tui.diagnosis.health.judge.members import ServiceMembers
 from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, join_node_names
 from bevel_tui.diagnosis.health.peer_counts import count_seen, list_peer_reports, list_reports
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
@@ -23,7 +23,7 @@ ELECTION_SECONDS = 10.0
 class ConsensusJudge:
     """Judges one consensus service. `previous` is its count in the previous verdict."""
 
-    def __init__(self, members: Members, service: Service, previous: QuorumCount | None) -> None:
+    def __init__(self, members: ServiceMembers, service: Service, previous: QuorumCount | None) -> None:
         self._members = members
         self._evidence = members.evidence
         self._service = service

@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.client_trials import read_plan
-from bevel_tui.diagnosis.health.judge.members import Members
+from bevel_tui.diagnosis.health.judge.members import ServiceMembers
 from bevel_tui.diagnosis.health.lost_clusters import list_expected_peers
 from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, rank_availability
 from bevel_tui.diagnosis.health.peer_counts import (
@@ -30,7 +30,7 @@ from bevel_tui.records.text.enumerations import join_names
 class EndorsementJudge:
     """Judges one endorsement service, for each organization that uses it and as a whole."""
 
-    def __init__(self, members: Members, service: Service) -> None:
+    def __init__(self, members: ServiceMembers, service: Service) -> None:
         self._members = members
         self._evidence = members.evidence
         self._service = service

@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.health.judge.clients import judge_clients, list_entry_n
 from bevel_tui.diagnosis.health.judge.consensus import ConsensusJudge
 from bevel_tui.diagnosis.health.judge.endorsement import EndorsementJudge
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
-from bevel_tui.diagnosis.health.judge.members import Members
+from bevel_tui.diagnosis.health.judge.members import ServiceMembers
 from bevel_tui.diagnosis.health.model import Participation, QuorumCount, Verdict
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.quorums import Service
@@ -20,7 +20,7 @@ def judge_ledger(evidence: Evidence, previous: Verdict | None = None) -> Verdict
 
     The `previous` verdict shows how long an outage has lasted, and whether there has been a block since.
     """
-    members = Members(evidence)
+    members = ServiceMembers(evidence)
     quorums = []
     senders = {}
     for service in members.services:
@@ -56,14 +56,14 @@ def _discount_unreachable(evidence: Evidence, count: QuorumCount) -> QuorumCount
     return replace(count, answer="no", reason=reason, is_only_unreachable=True)
 
 
-def _is_installed(members: Members, service: Service) -> bool:
+def _is_installed(members: ServiceMembers, service: Service) -> bool:
     """Return False for a contract whose servers are not installed yet, because no transaction depends on it."""
     servers = {state.state for state in members.list_states(service) if state.node.role == "chaincode"}
     return "absent" not in servers or not servers <= {"absent", "unseen"}
 
 
 def _judge_place_in_quorums(
-    members: Members, quorums: Sequence[QuorumCount], state: NodeState
+    members: ServiceMembers, quorums: Sequence[QuorumCount], state: NodeState
 ) -> Iterator[Participation]:
     """Yield the findings about a node that works by itself, but is apart from the quorum or has no quorum to join."""
     evidence = members.evidence
@@ -80,7 +80,7 @@ def _judge_place_in_quorums(
             yield Participation("no", "cut-off", f"{state.node} is cut off: {evidence.describe_cuts()}", channels)
 
 
-def _is_apart(members: Members, count: QuorumCount, state: NodeState) -> bool:
+def _is_apart(members: ServiceMembers, count: QuorumCount, state: NodeState) -> bool:
     """Return whether a node's cluster has no connection, in either direction, to enough of the counted voters."""
     figures = state.find_figures(count.service.channel)
     if figures is not None and figures.has_leader:  # Raft's own heartbeats outweigh other connections that fail

@@ -23,7 +23,7 @@ from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service, 
 _UNTESTED: frozenset[NodeCode] = frozenset({"not-installed", "unseen", "unasked", "starting", "no-leader"})
 
 
-class Members:
+class ServiceMembers:
     """The services of one ledger, and each node's own findings, which do not depend on any quorum."""
 
     def __init__(self, evidence: Evidence) -> None:

@@ -11,7 +11,7 @@ import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, NotAskedError
+from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
 from bevel_tui.platforms.ethereum.activity import pool_sample, wallet_calls
 from bevel_tui.platforms.ethereum.activity.headers import parse_address
 from bevel_tui.platforms.ethereum.activity.recent_blocks import BlockReader, request_block
@@ -36,13 +36,13 @@ _TOLERATED_LAG = 2
 _FULL = 0.5
 
 
-async def ask_node(session: NodeSession) -> NodeReport:
+async def ask_node(session: QuestionSession) -> NodeReply:
     """Return the node's report. If the node stops responding, the report has what was read until then."""
     asked = time.time()
     try:
         connection = RpcConnection(await session.forward_port(HTTP_PORT))
     except NotAskedError as error:
-        return NodeReport((ClientTrial("wallet", "unasked", detail=str(error), reason=error.reason, asked=asked),))
+        return NodeReply((ClientTrial("wallet", "unasked", detail=str(error), reason=error.reason, asked=asked),))
     interview = _NodeInterview(session, connection, asked)
     try:
         await interview.ask()
@@ -53,7 +53,7 @@ async def ask_node(session: NodeSession) -> NodeReport:
     return interview.build_report()
 
 
-def rank_reader(session: NodeSession, figures: Sequence[LedgerMetrics]) -> int:
+def rank_reader(session: QuestionSession, figures: Sequence[LedgerMetrics]) -> int:
     """Return the node's place in the order in which nodes are asked for earlier blocks, starting at 0.
 
     Nodes with the newest block come first, one from each organization. Without heights, first validators do.
@@ -71,7 +71,7 @@ def rank_reader(session: NodeSession, figures: Sequence[LedgerMetrics]) -> int:
 class _NodeInterview:
     """The requests to one node, and what they have found so far."""
 
-    def __init__(self, session: NodeSession, connection: RpcConnection, asked: float) -> None:
+    def __init__(self, session: QuestionSession, connection: RpcConnection, asked: float) -> None:
         settings = read_settings(session.network)
         self._session = session
         self._connection = connection
@@ -119,15 +119,15 @@ class _NodeInterview:
         if error.kind == "closed" and node.role == "member" and (node.organization, node.release) in reporting:
             self._trial = replace(self._trial, outcome="refused")
 
-    def build_report(self) -> NodeReport:
+    def build_report(self) -> NodeReply:
         if self._trial is None:
-            return NodeReport()
+            return NodeReply()
         trial = replace(
             self._trial, detail=mask_text(self._trial.detail), signer=wallet_calls.ACCOUNT, asked=self._asked
         )
         if trial.outcome == "refused":  # each refusal was tried twice
             trial = replace(trial, refusals=2 + sum(earlier.refusals for earlier in self._session.earlier.trials))
-        return NodeReport((trial,), self._activity)
+        return NodeReply((trial,), self._activity)
 
     async def _call_as_wallet(self) -> dict[str, RpcReply]:
         """Make the wallet's calls, twice if the node refuses them, along with the first requests about the chain."""

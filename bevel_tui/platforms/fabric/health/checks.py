@@ -8,7 +8,7 @@ from functools import partial
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.checks import Checks, JobNeeds, LedgerRecovery
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
-from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, Question
+from bevel_tui.platforms.common.node_questions import NodeQuestion, NodeReply, QuestionSession
 from bevel_tui.platforms.common.pod_commands import PodRunner
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.fabric.health.configuration_question import CONFIGURATION_QUESTION
@@ -53,7 +53,7 @@ async def _check_certificates(network: Network, pods: PodRunner) -> list[CheckRe
     return await check_certificates(network, pods)
 
 
-async def _ask_as_client(session: NodeSession) -> NodeReport:
+async def _ask_as_client(session: QuestionSession) -> NodeReply:
     from bevel_tui.platforms.fabric.health.client_trials import ask_as_client  # planning needs no cryptography
 
     return await ask_as_client(session)
@@ -108,7 +108,7 @@ def _describe_metrics(network: Network) -> NodeMetrics:
         tolerated_lag=_TOLERATED_LAG,
         client_endpoint="grpc",
         relay=describe_relay(network),
-        questions=(Question(frozenset({"peer"}), _ask_as_client), CONFIGURATION_QUESTION),
+        questions=(NodeQuestion(frozenset({"peer"}), _ask_as_client), CONFIGURATION_QUESTION),
     )
 
 

@@ -10,7 +10,7 @@ from contextlib import suppress
 
 from cryptography import x509
 
-from bevel_tui.platforms.common.node_questions import NodeSession, NotAskedError
+from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.fabric.gateway_messages import Signer
 from bevel_tui.platforms.fabric.health.node_client import ADMIN, read_signer
 from bevel_tui.platforms.fabric.names import fabric_roles
@@ -19,13 +19,13 @@ from bevel_tui.platforms.fabric.names import fabric_roles
 _MAX_USERS = 3
 
 
-def list_client_names(session: NodeSession) -> list[str]:
+def list_client_names(session: QuestionSession) -> list[str]:
     """Return the identities to try, in order: the organization's first users, and then its administrator."""
     organization = next(one for one in session.network.organizations if one.name == session.node.organization)
     return [*(user.name for user in fabric_roles(organization).users[:_MAX_USERS]), ADMIN]
 
 
-async def read_valid_signer(session: NodeSession, name: str) -> Signer:
+async def read_valid_signer(session: QuestionSession, name: str) -> Signer:
     """Return an identity whose certificate is current and belongs to its key. Raise NotAskedError."""
     signer = await read_signer(session, name)
     place = f"Secret {name}-msp in namespace {session.node.namespace}"

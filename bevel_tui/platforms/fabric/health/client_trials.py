@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
 
-from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, NotAskedError
+from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
 from bevel_tui.platforms.fabric import discovery_messages
 from bevel_tui.platforms.fabric.gateway_messages import Signer
 from bevel_tui.platforms.fabric.health.client_identities import (
@@ -60,18 +60,18 @@ _NOT_COMMITTED = "No metadata was found"
 _FAILURES = (NotAskedError, GrpcError, ProbeError, OSError)
 
 
-async def ask_as_client(session: NodeSession) -> NodeReport:
+async def ask_as_client(session: QuestionSession) -> NodeReply:
     """Return the trials for each channel of the peer's organization."""
     names = [one.name for one in channels(session.network) if session.node.organization in one.participants]
     trials = await gather_or_stop(*(_ChannelClient(session, name).try_repeatedly() for name in names))
-    return NodeReport(tuple(chain(*trials)))
+    return NodeReply(tuple(chain(*trials)))
 
 
 @dataclass(frozen=True, slots=True)
 class _ChannelClient:
     """Makes the trials for one channel at one peer."""
 
-    session: NodeSession
+    session: QuestionSession
     channel: str
 
     async def try_repeatedly(self) -> list[ClientTrial]:

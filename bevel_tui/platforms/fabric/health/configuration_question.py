@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.node_questions import NodeReport, NodeSession, Question
+from bevel_tui.platforms.common.node_questions import NodeQuestion, NodeReply, QuestionSession
 
 
-async def _ask_node(session: NodeSession) -> NodeReport:
+async def _ask_node(session: QuestionSession) -> NodeReply:
     from bevel_tui.platforms.fabric.health.read_configuration import read_configurations
 
-    return NodeReport(configurations=await read_configurations(session))
+    return NodeReply(configurations=await read_configurations(session))
 
 
-CONFIGURATION_QUESTION = Question(frozenset({"peer", "orderer"}), _ask_node)
+CONFIGURATION_QUESTION = NodeQuestion(frozenset({"peer", "orderer"}), _ask_node)

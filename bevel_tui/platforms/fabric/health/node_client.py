@@ -1,4 +1,4 @@
-"""The connection and the identities that all questions for a peer or orderer share. See `NodeSession`."""
+"""The connection and the identities that all questions for a peer or orderer share. See `QuestionSession`."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
 from typing import NamedTuple
 
-from bevel_tui.platforms.common.node_questions import NodeSession, NotAskedError
+from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal, Signer, sign_proposal
 from bevel_tui.platforms.fabric.names import find_msp_id, list_custom_msp_ids
 from bevel_tui.platforms.fabric.node_identity import NODE_IDENTITY
@@ -32,12 +32,12 @@ class ProposalResponse(NamedTuple):
     payload: bytes
 
 
-async def connect_node(session: NodeSession) -> GrpcConnection:
+async def connect_node(session: QuestionSession) -> GrpcConnection:
     """Return the round's connection to the node. Raise NotAskedError, ProbeError or OSError."""
     return await session.share(_open_connection)
 
 
-async def read_signer(session: NodeSession, identity: str) -> Signer:
+async def read_signer(session: QuestionSession, identity: str) -> Signer:
     """Return an identity of the node's organization: `ADMIN`, a user, or a node's release. Raise NotAskedError."""
     name = f"{identity}-msp"
     secret = await session.read_secret(name)
@@ -50,7 +50,7 @@ async def read_signer(session: NodeSession, identity: str) -> Signer:
 
 
 async def query_peer(
-    session: NodeSession, signer: Signer, channel: str, chaincode: str, arguments: Sequence[str | bytes]
+    session: QuestionSession, signer: Signer, channel: str, chaincode: str, arguments: Sequence[str | bytes]
 ) -> ProposalResponse:
     """Send a proposal to this very peer, without submitting it. Raise GrpcError, or an error of `connect_node`."""
     connection = await connect_node(session)
@@ -62,7 +62,7 @@ async def query_peer(
 
 
 @asynccontextmanager
-async def _open_connection(session: NodeSession) -> AsyncIterator[GrpcConnection]:
+async def _open_connection(session: QuestionSession) -> AsyncIterator[GrpcConnection]:
     node = session.node
     target, roots = await gather_or_stop(session.forward_port(_PORTS[node.role]), _read_roots(session))
     try:
@@ -74,7 +74,7 @@ async def _open_connection(session: NodeSession) -> AsyncIterator[GrpcConnection
         yield connection
 
 
-async def _read_roots(session: NodeSession) -> str:
+async def _read_roots(session: QuestionSession) -> str:
     """Return the organization's TLS roots, or else those in the node's own Secret."""
     roots = []
     for name, key in NODE_IDENTITY.authorities:

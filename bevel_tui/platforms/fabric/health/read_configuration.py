@@ -12,7 +12,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 
-from bevel_tui.platforms.common.node_questions import NodeSession, NotAskedError
+from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.fabric.configuration.block_contents import (
     BlockOrigin,
     ConfigBlock,
@@ -66,7 +66,7 @@ class _RefusedError(Exception):
 _READ_ERRORS = (_RefusedError, NotAskedError, GrpcError, ProbeError, OSError)
 
 
-async def read_configurations(session: NodeSession) -> tuple[LedgerConfiguration, ...]:
+async def read_configurations(session: QuestionSession) -> tuple[LedgerConfiguration, ...]:
     """Return the configurations for which this node is the best source, which for most nodes is none."""
     node = session.node
     all_figures = await session.read_figures()
@@ -111,7 +111,7 @@ def _require_config(block: bytes) -> ConfigBlock:
 
 
 async def _read_from_orderer(
-    session: NodeSession, channel: str, newest_of_peers: int, newest: int
+    session: QuestionSession, channel: str, newest_of_peers: int, newest: int
 ) -> list[LedgerConfiguration]:
     """Return the channel's configuration if the block that the peers need next has changed it."""
     if newest <= newest_of_peers:
@@ -126,14 +126,14 @@ async def _read_from_orderer(
     return []
 
 
-async def _deliver_block(session: NodeSession, signer: Signer, channel: str, number: int) -> bytes:
+async def _deliver_block(session: QuestionSession, signer: Signer, channel: str, number: int) -> bytes:
     connection = await connect_node(session)
     # Although this asks for the header, a configuration block is always sent in full.
     request = make_seek_request(channel, number, signer, session.read_time())
     return read_bytes(await connection.call(DELIVER["orderer"], request, session.seconds), 2)
 
 
-async def _read_from_peer(session: NodeSession, channel: str) -> list[LedgerConfiguration]:
+async def _read_from_peer(session: QuestionSession, channel: str) -> list[LedgerConfiguration]:
     try:
         reader, newest = await _open_reader(session, channel)
     except _READ_ERRORS as error:
@@ -145,7 +145,7 @@ async def _read_from_peer(session: NodeSession, channel: str) -> list[LedgerConf
     return [configuration, *filter(None, definitions)]
 
 
-async def _open_reader(session: NodeSession, channel: str) -> tuple[_PeerReader, ConfigBlock]:
+async def _open_reader(session: QuestionSession, channel: str) -> tuple[_PeerReader, ConfigBlock]:
     """Read the newest configuration block as the administrator, or as the peer itself if that is not possible."""
     with suppress(_RefusedError, NotAskedError):
         reader = _PeerReader(session, await read_signer(session, ADMIN), channel)
@@ -154,7 +154,7 @@ async def _open_reader(session: NodeSession, channel: str) -> tuple[_PeerReader,
     return reader, await reader.fetch_config_block()
 
 
-def _describe_error(session: NodeSession, error: Exception) -> str:
+def _describe_error(session: QuestionSession, error: Exception) -> str:
     return printable(str(error), 300) or f"no response within {session.seconds:g} s"
 
 
@@ -162,7 +162,7 @@ def _describe_error(session: NodeSession, error: Exception) -> str:
 class _PeerReader:
     """Queries one peer about one channel."""
 
-    session: NodeSession
+    session: QuestionSession
     signer: Signer
     channel: str
 

@@ -11,7 +11,7 @@ import secrets
 import time
 from collections.abc import Mapping, Sequence
 
-from bevel_tui.platforms.common.node_questions import NodeSession
+from bevel_tui.platforms.common.node_questions import QuestionSession
 from bevel_tui.platforms.fabric.gateway_messages import Signer
 from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
@@ -34,12 +34,12 @@ def count_unconfirmed(network: Network) -> int:
     return 0
 
 
-async def read_height(session: NodeSession) -> int | None:
+async def read_height(session: QuestionSession) -> int | None:
     """Return None, because the heights are in the nodes' metrics."""
     return None
 
 
-async def read_hashes(session: NodeSession, blocks: Sequence[tuple[str, int]]) -> dict[tuple[str, int], str]:
+async def read_hashes(session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> dict[tuple[str, int], str]:
     """Return the hashes of the blocks that the node delivers."""
     signer, connection = await gather_or_stop(read_signer(session, session.node.release), connect_node(session))
     requests = [make_seek_request(channel, number, signer, session.read_time()) for channel, number in blocks]
