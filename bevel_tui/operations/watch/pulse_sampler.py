@@ -9,18 +9,18 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.block_hashes import HashQuerier
 from bevel_tui.clusters.nodes.forwarded_target import forward_target
 from bevel_tui.clusters.nodes.node_queries import read_figures
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
-from bevel_tui.platforms.common.checks import HeightQuery
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
@@ -120,17 +120,26 @@ class PulseSampler:
             client = self._find_client(state.cluster)
             if shape.metrics is not None:
                 return await read_figures(client, node.namespace, state.pod, shape.metrics, seconds) or ()
-            query = _find_height_query(shape)
+            ledger = platform(shape.network.platform.type)
+            reader = ledger.hash_reader()
+            if reader is not None:
+                figures = await HashQuerier(shape.network, reader, {state.cluster: client}).read_height(state)
+                return [figures] if figures else ()
+            query = ledger.checks().height_query
             if query is not None:
                 async with forward_target(client, node.namespace, state.pod, query.ports[node.role], seconds) as target:
                     return [LedgerMetrics(state.cluster, node.organization, node.release, await query.read(target))]
         return ()
 
 
-def _find_height_query(shape: LedgerShape) -> HeightQuery | None:
+def _list_roles_with_heights(shape: LedgerShape) -> Collection[str]:
+    """Return the roles of the nodes that can be asked for their height, on a ledger without metrics."""
     ledger = platform(shape.network.platform.type)
     reader = ledger.hash_reader()
-    return HeightQuery(reader.PORTS, reader.read_height) if reader else ledger.checks().height_query
+    if reader is not None:
+        return reader.PORTS
+    query = ledger.checks().height_query
+    return query.ports if query else ()
 
 
 def _list_readable_channels(shape: LedgerShape, state: NodeState) -> Sequence[str]:
@@ -139,8 +148,7 @@ def _list_readable_channels(shape: LedgerShape, state: NodeState) -> Sequence[st
     if state.state != "ready" or any(one.program == role and not one.has_metrics for one in state.answers):
         return ()
     if shape.metrics is None:
-        query = _find_height_query(shape)
-        return ("",) if query is not None and role in query.ports else ()
+        return ("",) if role in _list_roles_with_heights(shape) else ()
     if role not in shape.metrics.roles:
         return ()
     return ("",) if shape.metrics.block_period else shape.metrics.list_channels(state.node)

@@ -7,26 +7,17 @@ channels [fabric-protos: orderer/ab.proto, peer/events.proto].
 
 from __future__ import annotations
 
-import secrets
-import time
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common.node_questions import QuestionSession
-from bevel_tui.platforms.fabric.gateway_messages import Signer
+from bevel_tui.platforms.fabric.deliver_messages import DELIVER, make_seek_request
 from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
-from bevel_tui.protobuf import encode, read_bytes, read_number
+from bevel_tui.protobuf import read_bytes, read_number
 from bevel_tui.records.network import Network
 from bevel_tui.tasks import gather_or_stop
 
 PORTS: Mapping[str, int] = {"peer": 7051, "orderer": 7050}
-DELIVER = {"peer": "/protos.Deliver/Deliver", "orderer": "/orderer.AtomicBroadcast/Deliver"}
-_DELIVER_SEEK_INFO = 5
-_FAIL_IF_NOT_READY = 1
-#: also respond without a Raft leader
-_BEST_EFFORT = 1
-#: Nodes that don't support this send the whole block.
-_HEADER_WITH_SIGNATURES = 1
 
 
 def count_unconfirmed(network: Network) -> int:
@@ -50,14 +41,3 @@ async def read_hashes(session: QuestionSession, blocks: Sequence[tuple[str, int]
         if header and read_number(header, 1) == number:
             hashes[channel, number] = hash_header(number, read_bytes(header, 2), read_bytes(header, 3))
     return hashes
-
-
-def make_seek_request(channel: str, number: int, signer: Signer, now: float | None = None) -> bytes:
-    """Build the signed Deliver request for one block. `now` is the time on the node's clock, if it may differ."""
-    position = encode((3, encode((1, number))))
-    options = ((3, _FAIL_IF_NOT_READY), (4, _BEST_EFFORT), (5, _HEADER_WITH_SIGNATURES))
-    seek_info = encode((1, position), (2, position), *options)
-    channel_header = encode((1, _DELIVER_SEEK_INFO), (3, encode((1, int(now or time.time())))), (4, channel))
-    signature_header = encode((1, signer.identity), (2, secrets.token_bytes(24)))
-    payload = encode((1, encode((1, channel_header), (2, signature_header))), (2, seek_info))
-    return encode((1, payload), (2, signer.sign(payload)))
