@@ -115,7 +115,9 @@ async def check_wrong_genesis_and_halted_chain(tmp_path: Path) -> None:
         await view.until(["Pod"], lambda: any(is_ready(p) and p["metadata"]["uid"] != node["uid"] for p in pods(run, "west", node["name"])))  # fmt: skip
         told = await check(run)
         assert {"ledger-other-genesis", "ledger-no-peers"} <= told.keys(), told.keys()
-        assert "different ledger: http://member-carrier-1rpc.west.example.test" in told[None].summary
+        assert told[None].summary == (
+            "accepts transactions, but not from carrier: carrier/member-carrier-1 is on another chain"
+        )
 
         for number in (1, 2):
             await scale(run, "east", f"besu-node-validator-{number}", 0, "supplychain-bes")

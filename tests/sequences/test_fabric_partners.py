@@ -44,7 +44,7 @@ async def test_connect_writes_files_for_tools_and_partners(operator: Operator) -
         operator, endorsement=JOINT_POLICY, collections=[{"name": "deals", "organizations": ["alpha", "bank"]}]
     )
     await succeed(operator)
-    assert "depends on bank" in " ".join((await operator.run(f"bevel-tui status {PRESET}")).output.split())
+    assert "the chaincode servers of bank" in await read_output(operator, f"bevel-tui status {PRESET}")
     Path("bank.json").unlink()  # the records have a copy
     await succeed(operator, "bevel-tui connect trade --folder out --msp beta")
 

@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.health.gather_evidence import gather_evidence, list_unt
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.judge.ledger import judge_ledger
 from bevel_tui.diagnosis.health.lost_clusters import name_lost_cluster
-from bevel_tui.diagnosis.health.model import YES, Health, Participation, Partners, Verdict
+from bevel_tui.diagnosis.health.model import YES, Health, Participation, Partners, Verdict, rank_availability
 from bevel_tui.diagnosis.health.observations import list_observations
 from bevel_tui.diagnosis.health.packet_loss import find_packet_losses, is_only_lossy
 from bevel_tui.diagnosis.health.partitions import add_cuts
@@ -114,7 +114,7 @@ def judge_snapshot(
     health, unreached = _examine_paths(snapshot, network, shape, health)
     chain = read_chain_facts(snapshot, shape, states)
     evidence = gather_evidence(snapshot, network, shape, health, chain, unreached)
-    evidence = replace(evidence, testimony={**(testimony or {}), **evidence.testimony})
+    evidence = replace(evidence, testimony=_merge_testimony(evidence.testimony, testimony or {}))
     health = replace(
         health,
         verdict=judge_ledger(evidence, previous),
@@ -127,6 +127,16 @@ def judge_snapshot(
     health = add_relay_links(health, unreached)
     health = replace(health, tolerated=tuple(list_tolerated_nodes(health, evidence)))
     return _apply_checks(snapshot, network, evidence, health)
+
+
+def _merge_testimony(
+    from_chain: Mapping[LedgerNode, Participation], from_caller: Mapping[LedgerNode, Participation]
+) -> dict[LedgerNode, Participation]:
+    """Return the worse testimony for each node, because a block that it proposed earlier does not show that it runs now."""
+    merged = dict(from_chain)
+    for node, own in from_caller.items():
+        merged[node] = min(own, merged.get(node, own), key=rank_availability)
+    return merged
 
 
 def _evaluate_network(snapshot: Snapshot, network: NetworkFacts, previous: Health | None) -> Health:

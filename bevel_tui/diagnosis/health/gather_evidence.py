@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.health.partitions import describe_dns_failures, describ
 from bevel_tui.diagnosis.health.paths import list_ledger_failures
 from bevel_tui.diagnosis.health.stalls import describe_stuck_pools
 from bevel_tui.diagnosis.object_fields import quote
-from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
 from bevel_tui.diagnosis.relations.new_members import list_never_joined
 from bevel_tui.network.services import list_services
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
@@ -59,18 +59,24 @@ def gather_evidence(
 
 
 def list_untested(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> Iterator[str]:
-    """Yield a clause for each kind of test that could not be made, with the first reason."""
+    """Yield a phrase to follow "Not tested:" for each kind of test that could not be made, with the first reason."""
     if clause := describe_untested(states):
         yield clause
     reads = [read for state in states for read in state.relayed if read.state == "unasked"]
     if reads:
         senders = join_names(list(dict.fromkeys(read.organization for read in reads)), most=3)
-        yield f"connections from {senders} to other organizations were not tested ({quote(reads[0].detail)})"
+        yield f"connections from {senders} to other organizations ({quote(reads[0].detail)})"
     unread = [one for one in list_configurations(snapshot, network.name) if one.unread]
     if unread:
         subjects = (f"chaincode {one.contract}" if one.contract else f"channel {one.channel}" for one in unread)
         names = join_names(list(dict.fromkeys(subjects)), most=3) if unread[0].channel else "the ledger"
-        yield f"the configuration of {names} was not read ({quote(unread[0].unread)})"
+        yield f"the configuration of {names} ({quote(unread[0].unread)})"
+    shape = read_shape(network.document)
+    partners = [
+        name for service in (shape.services if shape else ()) if service.needs_partners for name in service.partners
+    ]
+    if partners:
+        yield f"the chaincode servers of {join_names(list(dict.fromkeys(partners)), most=3)}, which run elsewhere"
 
 
 def _list_services(shape: LedgerShape, never_joined: frozenset[LedgerNode]) -> Sequence[Service]:

@@ -73,7 +73,9 @@ def _translate(health: Health, state: NodeState, finding: Participation, channel
         is_apart = finding.code == "behind" and any(state.cluster in cut for cut in health.cuts)
         return "cut-off" if is_apart else _STATES.get(finding.code, "inactive")
     has_leader = channel in health.channels and health.channels[channel].has_leader
-    return "stalled" if finding.code == "no-quorum" and not has_leader else "working"
+    # The genesis block's timestamp is arbitrary, so a chain that has no other block may be about to start.
+    is_at_genesis = state.node.role == "validator" and [figures.height for figures in state.figures] == [0]
+    return "stalled" if finding.code == "no-quorum" and not (has_leader or is_at_genesis) else "working"
 
 
 def list_judged_services(health: Health, network: NetworkFacts) -> list[Service]:

@@ -41,7 +41,12 @@ async def expect_refused_restart(operator, name):
     operator.write_preset({**operator.preset, "pods": pods}, "labels")
     refused = await operator.deploy()
     assert refused.code != 0
-    assert f"the state of {name} (not in the preset) is unknown" in " ".join(refused.output.split())
+    outsider = f"{name} (not in the preset)"
+    # Only Besu's blocks show whose turn it was.
+    clause = (
+        f"{outsider} keeps missing its turn" if operator.platform == "besu" else f"the state of {outsider} is unknown"
+    )
+    assert clause in " ".join(refused.output.split())
 
 
 async def list_disconnected_voters(operator):
