@@ -10,7 +10,7 @@ import pytest
 
 from bevel_tui.platforms.fabric import member_reader
 from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition_list, name_list
-from tests.platforms.test_fabric_outside_commits import IMAGE, make_network
+from tests.platforms.chaincode_network import IMAGE, make_network
 
 
 def make_lists(configuration: int, definition: int) -> dict[str, dict[str, str]]:

@@ -7,34 +7,16 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
 from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition_list
 from bevel_tui.platforms.fabric.configuration.definition_settings import list_preset_settings
 from bevel_tui.platforms.fabric.definitions.committed import Definition
 from bevel_tui.platforms.fabric.patch_names import LEDGER_SEQUENCE
+from tests.platforms.chaincode_network import IMAGE, make_network
 from tests.platforms.fabric_records import deployed, releases, stored
 
 POLICY = "OR('carrierMSP.peer')"
-IMAGE = {"external": {"image": "example.test/assets:1"}}
 SOURCE = {"source": "assets", "registry": "example.test", "version": "h000000001"}
-
-
-def make_network(*, is_shared: bool = False, **chaincode) -> Network:
-    return Network.model_validate(
-        {
-            "apiVersion": "bevel-tui/v1",
-            "kind": "Network",
-            "name": "trade",
-            "platform": {"type": "fabric", "chaincodes": [{"name": "assets", **chaincode}]},
-            "gateway": {"type": "none"},
-            "clusters": [{"name": "east", "context": "east"}],
-            "organizations": [
-                {"name": "maker", "cluster": "east", "fabric": {"orderers": 1}},
-                {"name": "carrier", "cluster": "east", "managed": not is_shared},
-            ],
-        }
-    )
 
 
 def observe(recorded_state, sequence: int, version: str = "1", policy: str | None = POLICY):
