@@ -53,9 +53,10 @@ class Site:
         texts = {}
         for kind, version in KINDS.items():
             objects = await self.client.list(version, kind)
-            texts[kind] = json.dumps(
-                [each for each in objects if kind != "Pod" or each["status"]["phase"] == "Running"]
-            )
+            if kind == "Pod":  # a removed pod keeps running for its grace period
+                objects = [each for each in objects if "deletionTimestamp" not in each["metadata"]]
+                objects = [each for each in objects if each["status"]["phase"] == "Running"]
+            texts[kind] = json.dumps(objects)
         return {case.path for case in cases if case.fate.text in texts[case.fate.kind]}
 
 

@@ -37,7 +37,7 @@ async def test_following_every_suggestion_ends_healthy():
             ("b", "✓ transfer(0x"),
             ("ctrl+n", "The ledger survives", "DEGRADED", "✓ Client is writing"),
             ("ctrl+n", "It has caught up", "✓ HEALTHY", ", 0 failed"),
-            ("ctrl+n", "Demo 4/5", "DOWN", "3/6 nodes", "✗ Client cannot write", "Undo manual changes"),
+            ("ctrl+n", "Demo 4/5", "DOWN", "3 of 6, needs 4", "✗ Client cannot write", "Undo manual changes"),
             ("a", "Helm reapplies", "Not now"),
             ("y", "Demo 5/5", "✓ The repair of", "✓ HEALTHY", "6/6 nodes", "✓ Client is writing"),
         )

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.chain_activity import ChainActivity, ValidatorChange
 from bevel_tui.records.ledger_configuration import (
     LedgerChange,
@@ -75,11 +76,10 @@ def _count_validators(addresses: Sequence[str]) -> str:
 
 
 def _describe_difference(network: Network, unlisted: Mapping[str, str]) -> PresetDifference:
-    from bevel_tui.platforms.besu.voted_out import can_vote_back
-
+    rules = platform(network.platform.type).checks().validator_rules
     listed = join_names(list(unlisted.values()), most=3)
     change = SettingChange(VALIDATORS, "validators", f"with {listed}", f"without {listed}", ("order",))
-    if can_vote_back(network):
+    if rules is not None and rules.can_vote_back(network):
         return PresetDifference(change)
     return PresetDifference(change, _VOTE_BACK.format(addresses=join_names(list(unlisted), most=3)))
 

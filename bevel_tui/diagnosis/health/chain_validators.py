@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from itertools import cycle, islice, pairwise
 
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.chain_activity import BlockSummary, ChainActivity
 from bevel_tui.records.snapshot import ListedVoters
 
@@ -102,10 +103,9 @@ def find_history(states: Sequence[NodeState]) -> ChainActivity | None:
 def find_validator_set(shape: LedgerShape, states: Sequence[NodeState]) -> ValidatorSet | None:
     """Return the chain's own validators, or None if no node has listed them."""
     history = find_history(states)
-    if history is None or not history.validators:
+    rules = platform(shape.network.platform.type).checks().validator_rules
+    if history is None or not history.validators or rules is None:
         return None
-    from bevel_tui.platforms.ethereum.consensus_limits import count_needed_votes, find_pause
-
     by_address = {activity.address: state for state in states if (activity := find_activity(state))}
     by_address.pop("", None)
     seats = [_build_seat(address, by_address.get(address), history.blocks) for address in history.validators]
@@ -114,9 +114,9 @@ def find_validator_set(shape: LedgerShape, states: Sequence[NodeState]) -> Valid
     seats = _order_by_turn(_assign_nodes(seats, unidentified), history.blocks[-1].proposer)
     seated = {seat.state.node for seat in seats if seat.state is not None}
     unlisted = tuple(state for state in validators if state in by_address.values() and state.node not in seated)
-    needed = count_needed_votes(shape.network, len(seats))
+    needed = rules.count_needed_votes(shape.network, len(seats))
     failing = min(_count_doubtful_turns(seats), len(seats) - needed)
-    return ValidatorSet(tuple(seats), needed, unlisted, find_pause(shape.network, failing))
+    return ValidatorSet(tuple(seats), needed, unlisted, rules.find_pause(shape.network, failing))
 
 
 def _build_seat(address: str, state: NodeState | None, blocks: Sequence[BlockSummary]) -> Seat:

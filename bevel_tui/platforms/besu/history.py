@@ -17,14 +17,14 @@ from bevel_tui.platforms.besu import observed_rules
 from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_rollout_seconds
 from bevel_tui.platforms.besu.founding import can_share_genesis
 from bevel_tui.platforms.besu.versions import read_settings
-from bevel_tui.platforms.besu.voted_out import can_vote_back, list_voted_out
+from bevel_tui.platforms.besu.voted_out import list_voted_out
 from bevel_tui.platforms.common.membership import Member, list_nodes
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import history
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
-from bevel_tui.platforms.ethereum.consensus_limits import count_validators, quorum
+from bevel_tui.platforms.ethereum.consensus_limits import can_vote_back, count_validators, quorum
 from bevel_tui.platforms.ethereum.history import ValidatorHistory
 from bevel_tui.platforms.ethereum.names import besu_roles, releases
 from bevel_tui.records.chain_head import ChainHead

@@ -6,17 +6,10 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.ethereum.consensus_limits import can_vote_back
 from bevel_tui.platforms.ethereum.members import VALIDATORS
 from bevel_tui.records.effects import SETTING_DIFFERS, SETTING_REVERTED, Effect, make_effect
 from bevel_tui.records.network import Network
-
-
-def can_vote_back(network: Network) -> bool:
-    """Return whether a deployment can vote a validator in again. Bevel's own voting chart only runs once."""
-    is_own = all(organization.managed and organization.state == "new" for organization in network.organizations)
-    return (
-        network.platform.type == "besu" and is_own and network.has_current_defaults and not network.platform.joins_chain
-    )
 
 
 def list_voted_out(recorded_state: PermanentFacts, wanted: Network) -> list[tuple[str, str]]:

@@ -152,6 +152,23 @@ class LedgerRecovery:
     """Takes the end of the log of the container that listens on `port`."""
 
 
+@dataclass(frozen=True, slots=True)
+class ValidatorRules:
+    """What the diagnosis needs to know about a chain whose blocks list its validators."""
+
+    count_needed_votes: Callable[[Network, int], int]
+    """Takes the number of validators."""
+    find_pause: Callable[[Network, int], float]
+    """Returns the longest gap between blocks, given the number of proposers in a row that may be down."""
+    find_vote_method: Callable[[Network], str]
+    """Returns the JSON-RPC method with which a validator votes on an address."""
+    can_vote_back: Callable[[Network], bool]
+    """Whether a deployment votes a validator in again."""
+    proxy_container: str
+    """The container that serves the voting API of a closed organization on `proxy_port`. It has Node.js."""
+    proxy_port: int
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Checks:
     """The checks for one platform. Components without a check of their own get a connection test."""
@@ -187,6 +204,8 @@ class Checks:
     """Set if nodes report their newest blocks, which lets voters that have lost data start in stages."""
     round_timers: Callable[[Network], RoundTimers] | None = None
     """Set if validators spread over several clusters keep increasing their round timeouts while they have no quorum."""
+    validator_rules: ValidatorRules | None = None
+    """Set if the nodes report the chain's validators."""
     node_metrics: Callable[[Network], NodeMetrics | None] = lambda network: None
     """The nodes' metrics. Without them, ledger health is based only on the number of ready pods."""
     questions: tuple[NodeQuestion, ...] = ()

@@ -9,12 +9,15 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
-from bevel_tui.platforms.common.checks import Checks, LedgerRecovery, ReachedNode, RoundTimers
+from bevel_tui.platforms.common.checks import Checks, LedgerRecovery, ReachedNode, RoundTimers, ValidatorRules
 from bevel_tui.platforms.ethereum import exposure, pod_checks, pod_transaction, private_transaction
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import (
     REQUEST_TIMEOUT,
+    can_vote_back,
+    count_needed_votes,
     count_validators,
+    find_pause,
     idle_period,
     longest_pause,
     quorum,
@@ -23,7 +26,7 @@ from bevel_tui.platforms.ethereum.names import NODE_CHARTS
 from bevel_tui.platforms.ethereum.node_figures import QUESTIONS, describe_metrics
 from bevel_tui.platforms.ethereum.probes import grows, json_rpc, mesh, peers, websocket
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
-from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
+from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, CONTAINER, HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.tessera.tessera_probe import tessera
 from bevel_tui.platforms.ethereum.transaction import prove
@@ -206,10 +209,19 @@ def _describe_round_timers(network: Network) -> RoundTimers:
     return RoundTimers(needed, longest_pause(network) + REQUEST_TIMEOUT, "admit-validators")
 
 
+def _find_vote_method(network: Network) -> str:
+    from bevel_tui.platforms.ethereum.validator_votes import METHODS  # only needed for a remedy
+
+    return METHODS[network.platform.type, read_settings(network).consensus]
+
+
 CHECKS = Checks(
     start=START,
     recovery=LedgerRecovery(RPC, HTTP_PORT, _read_height, _list_partners),
     round_timers=_describe_round_timers,
+    validator_rules=ValidatorRules(
+        count_needed_votes, find_pause, _find_vote_method, can_vote_back, CONTAINER, ADMINISTRATION_PORT
+    ),
     probes={
         RPC: ProtocolProbe(partial(_probe_node, json_rpc)),
         "ws": ProtocolProbe(partial(_probe_node, websocket)),

@@ -63,6 +63,14 @@ def count_needed_votes(network: Network, validators: int) -> int:
     return quorum(validators, read_settings(network).consensus)
 
 
+def can_vote_back(network: Network) -> bool:
+    """Return whether a deployment can vote a validator in again. Bevel's own voting chart only runs once."""
+    is_own = all(organization.managed and organization.state == "new" for organization in network.organizations)
+    return (
+        network.platform.type == "besu" and is_own and network.has_current_defaults and not network.platform.joins_chain
+    )
+
+
 def quorum(validators: int, consensus: str) -> int:
     """Return how many of the `validators` must be running for the chain to create blocks."""
     return max(1, validators // 2 + 1 if consensus == "clique" else -(-2 * validators // 3))
