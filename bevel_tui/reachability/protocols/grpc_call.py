@@ -104,6 +104,10 @@ class GrpcConnection:
         self._has_read = asyncio.Event()
         self._is_closed = False
 
+    def send_preface(self) -> None:
+        """Start HTTP/2 without waiting for the first call, because a server soon drops a client that has not done so."""
+        self._writer.write(self._connection.data_to_send())
+
     async def call(self, path: str, request: bytes, seconds: float) -> bytes:
         """Send a request and return the response.
 

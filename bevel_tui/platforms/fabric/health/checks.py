@@ -91,6 +91,14 @@ def _list_channels(network: Network, node: LedgerNode) -> list[str]:
     return [one.name for one in channels(network) if node.role == "orderer" or node.organization in one.participants]
 
 
+async def _connect_early(session: QuestionSession) -> NodeReply:
+    """Open the connection while the metrics are read, so that the questions and the block hashes need not wait for it."""
+    from bevel_tui.platforms.fabric.health.node_client import connect_node
+
+    await connect_node(session)
+    return NodeReply()
+
+
 def _describe_metrics(network: Network) -> NodeMetrics:
     definitions = [one for chaincode in chaincodes(network) for one in split_by_channel(network, chaincode)]
     return NodeMetrics(
@@ -108,7 +116,11 @@ def _describe_metrics(network: Network) -> NodeMetrics:
         tolerated_lag=_TOLERATED_LAG,
         client_endpoint="grpc",
         relay=describe_relay(network),
-        questions=(NodeQuestion(frozenset({"peer"}), _ask_as_client), CONFIGURATION_QUESTION),
+        questions=(
+            NodeQuestion(frozenset({"peer", "orderer"}), _connect_early),
+            NodeQuestion(frozenset({"peer"}), _ask_as_client),
+            CONFIGURATION_QUESTION,
+        ),
     )
 
 

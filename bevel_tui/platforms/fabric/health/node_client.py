@@ -71,6 +71,7 @@ async def _open_connection(session: QuestionSession) -> AsyncIterator[GrpcConnec
         raise ProbeError("trust", "the CA certificate used for verification is not a PEM certificate") from error
     # a name in the node's certificate
     async with open_grpc(replace(target, host=f"{node.release}.{node.namespace}"), context) as connection:
+        connection.send_preface()  # a node waits only 5 s for it, and the first call may come later
         yield connection
 
 
