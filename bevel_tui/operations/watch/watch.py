@@ -646,6 +646,8 @@ async def _prefetch_lists(client: CachingClient) -> None:
             await client.prefetch_list(Selection(api_version, kind, namespace))
 
     kinds = [(each.api_version, each.kind, each.place) for each in KINDS if not each.metadata_only]
+    # a group with a dot in its name waits for the server's groups, which would waste a place in the first batch
+    kinds.sort(key=lambda kind: "." in kind[0])
     lists = starmap(prefetch, [("v1", "ConfigMap", HOME), *kinds, (KUSTOMIZE_API, "Kustomization", None)])
     await gather_outcomes([client.prefetch_groups(), read_simulation(client), *lists])
 
