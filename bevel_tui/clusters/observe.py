@@ -18,6 +18,7 @@ from typing import Any, TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.caching_client import is_caching
+from bevel_tui.clusters.kube.server_clock import measure_skew
 from bevel_tui.clusters.read_answers import (
     Readers,
     list_first_questions,
@@ -35,7 +36,7 @@ from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.tasks import gather_or_stop, run_tasks
+from bevel_tui.tasks import gather_all, gather_or_stop, run_tasks
 
 T = TypeVar("T")
 #: the kinds that a deployment's rules and checks read in almost every namespace, by API version
@@ -88,7 +89,11 @@ async def _prefetch(
     likely: list[Question[Any]] = [OneObject(name, lease_ref(network.name)) for name in clusters]
     for organization in running.select_own(network):
         likely += _list_likely_questions(organization.cluster, namespace_of(network, organization))
-    async with run_tasks(read_answers(likely, running, clusters, {})) as (reading,):
+    for cluster in network.clusters:
+        if cluster.name in clusters and network.dns_mode(cluster) == "external-dns":
+            likely.append(ObjectList(cluster.name, "apps/v1", "Deployment"))  # its controller may be in any namespace
+    clocks = [measure_skew(access.client) for access in clusters.values() if is_caching(access.client)]
+    async with run_tasks(gather_or_stop(read_answers(likely, running, clusters, {}), gather_all(clocks))) as (reading,):
         with contextlib.suppress(BevelError):  # `decide` raises it again later
             plan = await evaluate(partial(plan_recorded, network, command), running, clusters)
             steps = filter(running.is_own, select_releases(plan.steps))

@@ -122,6 +122,10 @@ class CachingClient(KubeClient):
         item = cached.items.get((ref.namespace, ref.name)) or cached.items.get((None, ref.name))
         return None if item is None else _deserialize(item)
 
+    async def read_once(self, key: Hashable, read: Callable[[], Awaitable[T]]) -> T:
+        """Return the result of `read`, which is cached like a response unless it is None."""
+        return await (read() if self._cache is None else self._cache.fetch(key, read))
+
     async def prefetch_list(self, selection: Selection) -> None:
         """Load a list into the cache without the cost of copying its objects for the caller. May raise ApiError."""
         if self._cache is not None:

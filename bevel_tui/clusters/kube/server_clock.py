@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import time
 from email.utils import parsedate_to_datetime
+from functools import partial
 from typing import TYPE_CHECKING
 
+from bevel_tui.clusters.kube.caching_client import is_caching
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 
 if TYPE_CHECKING:
@@ -21,7 +23,13 @@ def read_skew(response: aiohttp.ClientResponse) -> float | None:
 
 
 async def measure_skew(client: KubeClient) -> float | None:
-    """Send a small request and return its `read_skew`, or None if it fails."""
+    """Send a small request and return its `read_skew`, or None if it fails. A caching client sends it only once."""
+    if is_caching(client):
+        return await client.read_once("skew", partial(_request_skew, client))
+    return await _request_skew(client)
+
+
+async def _request_skew(client: KubeClient) -> float | None:
     import aiohttp
 
     try:
