@@ -59,6 +59,8 @@ async def test_a_stop_waits_for_another_members_voter(document, own_id, foreign_
         clusters = await connect_all(whole, {"east", "west"}, str(running.kubeconfig))
         stops = NodeStops(own, build(whole).steps, {"east": clusters["east"]})
         node, foreign_ref = stops.find_node(own_id), ObjectRef("apps/v1", "StatefulSet", *foreign_set)
+        async with asyncio.timeout(60):  # a validator that has just joined may not have taken a turn yet
+            assert {report.kind async for report in stops.wait_for_turn(node)} <= {"waits"}
         assert [report async for report in stops.wait_for_turn(node)] == []
 
         await scale(clusters["west"], foreign_ref, 0)
