@@ -203,8 +203,7 @@ def test_an_admission_is_listed_but_is_no_suspect():
     snapshot = take_snapshot(evaluate(DEPLOYED, edit(DEPLOYED, "Application/Broker", GROUPS, partner)))
     assert list(report_ledger_settings(snapshot)) == []
     assert [row.text for row in list_configuration_rows(snapshot)] == [
-        "The configuration of channel orders was changed: members carrier, maker -> BrokerMSP, carrier, maker, "
-        "block 412, signed by ord."
+        "Changed channel orders: members carrier, maker -> BrokerMSP, carrier, maker, block 412, signed by ord."
     ]
 
 

@@ -34,7 +34,7 @@ def list_configuration_rows(snapshot: Snapshot) -> list[ConfigurationRow]:
             for change in reversed(configuration.changes):
                 changed_fields.update(setting.field for setting in change.settings)
                 clause = ", ".join(filter(None, (describe_settings(change.settings), describe_origin(change))))
-                text = f"The configuration of {place} was changed: {clause}."
+                text = f"Changed {place}: {clause}."  # the setting must fit in a narrow table
                 rows.append(ConfigurationRow(network.name, f"{network.name}/{text}", text, change.time))
             unexplained = [one.change for one in configuration.differences if one.change.field not in changed_fields]
             if unexplained:
