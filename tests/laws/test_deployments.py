@@ -5,6 +5,7 @@ The verdict comes from the cluster's objects. The records of bevel-tui are not r
 
 from __future__ import annotations
 
+import asyncio
 import json
 
 import pytest
@@ -77,6 +78,10 @@ async def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, mo
         await site.deploy(changed)
         assert await site.list_seen(batch) == {case.path for case in batch}
         await site.deploy(base)
+        for _ in range(100):  # the garbage collector deletes a removed Deployment's pod in the background
+            if not await site.list_seen(batch):
+                break
+            await asyncio.sleep(0.2)
         assert await site.list_seen(batch) == set()
 
         if ledger == "fabric":
