@@ -68,6 +68,8 @@ def plan_command(preset: Network, running: ObservedState, command: Command) -> P
     recorded_state = load_recorded_state(
         preset, running, find_newer_records(preset, running) if command.goal.runs_preset else ()
     )
+    if recorded_state is not None:
+        recorded_state = replace(recorded_state, absent=frozenset(command.left_alone))
     # while a run is replacing the ledger, the nodes still belong to the previous one
     if (
         recorded_state is not None

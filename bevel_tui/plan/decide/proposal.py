@@ -78,7 +78,8 @@ def make_caching_planner() -> Planner:
     known: list[tuple[object, Plan]] = []
 
     def plan_network(network: Network, recorded_state: PermanentFacts | None) -> Plan:
-        key = (resolve_network(network, recorded_state), recorded_state, recorded_state and recorded_state.leaving)
+        participants = recorded_state and (recorded_state.leaving, recorded_state.absent)
+        key = (resolve_network(network, recorded_state), recorded_state, participants)
         plan = next((plan for known_key, plan in known if known_key == key), None)
         if plan is None:
             plan = build(network, recorded_state)
@@ -98,8 +99,10 @@ class Command:
     allowed: tuple[str, ...] = ()
     #: the clusters that are permanently gone
     forgotten: tuple[str, ...] = ()
-    #: this operator's organizations that this command must not change (``--as``)
+    #: this operator's organizations that are absent: ``--as`` leaves them out, or their cluster is in `away`
     left_alone: tuple[str, ...] = ()
+    #: the clusters of absent organizations that cannot be used, each with the reason
+    away: Mapping[str, BevelError] = field(default_factory=dict, kw_only=True, compare=False)
     #: the effects that the user confirmed; None accepts everything
     shown: ShownEffects | None = field(default=None, kw_only=True)
     purge: bool = False
@@ -208,9 +211,13 @@ class Proposal:
         """The organizations whose nodes would run with the keys and volumes that are in the clusters."""
         return self.network.organizations if self.command.goal.uses_data else ()
 
+    def is_absent(self, organization: str | None) -> bool:
+        """Return whether the organization is this operator's, but cannot sign, vote or run a step in this run."""
+        return organization in self.command.left_alone
+
     @property
     def other_names(self) -> list[str]:
-        """The organizations that the command does not change: other operators' and those excluded by ``--as``."""
+        """The organizations that the command does not change: other operators' and the absent ones."""
         return [
             org.name for org in self.network.organizations if org.name in self.command.left_alone or not org.managed
         ]

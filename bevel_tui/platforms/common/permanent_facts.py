@@ -70,11 +70,18 @@ class PermanentFacts:
     #: the lists that the ledger reported in this run; not stored. The records are used for any list that is missing
     #: here
     listed: LedgerLists = field(default_factory=LedgerLists, compare=False)
+    #: this operator's organizations that take no part in this run, because their cluster does not respond or ``--as``
+    #: leaves them out; not stored
+    absent: frozenset[str] = field(default=frozenset(), compare=False)
 
     @property
     def deployed(self) -> Network:
         """The last Network that is known to have been fully deployed, or the requested one if there is none."""
         return self.completed or self.applied
+
+    def is_absent(self, organization: str) -> bool:
+        """Return whether the organization is this operator's, but cannot sign, vote or run a step in this run."""
+        return organization in self.absent
 
     def is_closed(self, organization: Organization) -> bool:
         """Return whether the next deployment treats an organization as closed.
