@@ -57,6 +57,7 @@ class RunOptions:
     - `close` (deploy): also secure organizations that an earlier version deployed with insecure defaults
     - `corrections` (deploy): also upgrade releases that are missing a correction from this version
     - `left_alone` (deploy): managed organizations that this run must not change
+    - `set_owner` (deploy): store that this operator runs exactly the managed organizations, regardless of the records
     - `fail_on_exposure`: treat exposure warnings as failed checks
     """
 
@@ -77,6 +78,7 @@ class RunOptions:
     corrections: bool = False
     fail_on_exposure: bool = False
     left_alone: tuple[str, ...] = ()
+    set_owner: bool = False
     shown: ShownEffects | None = None
     helm_per_cluster: int = 8
     helm_processes: int = field(default_factory=_default_helm_processes)

@@ -12,7 +12,7 @@ from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import list_home_clusters, records_id
-from bevel_tui.plan.observed import cluster_identities
+from bevel_tui.plan.observed import cluster_identities, operators
 from bevel_tui.plan.observed.fingerprints import Fingerprint
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject, MutableObject
@@ -81,6 +81,10 @@ def _make_inventory(proposal: Proposal, cluster: str, pending_mark: str | None =
         proposal.running.network, dump_record(proposal.network), proposal.plan.id, cluster, owed=pending_mark
     )
     document["data"] |= cluster_identities.format_homes(_list_homes(proposal))
+    stored = operators.read_operators(proposal.running.network, proposal.running.records.values())
+    document["data"] |= operators.format_operators(
+        proposal.network, cluster, operators.predict_operators(proposal.network, stored)
+    )
     return document
 
 
