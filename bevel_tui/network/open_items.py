@@ -10,7 +10,7 @@ from ipaddress import ip_network
 
 from bevel_tui.network.fatal_losses import describe_cluster_losses, find_critical_clusters
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.network.services import list_services
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.open_items import OpenAction, OpenItem
@@ -89,8 +89,5 @@ def _evaluate_cluster_loss(network: Network) -> OpenItem:
 
 def _can_spread_voters(network: Network) -> bool:
     """Return whether changing the number of nodes in a running network could remove its critical clusters."""
-    if platform(network.platform.type).voter_counts is None:
-        return False
-    # an organization without orderers cannot get any later
-    clusters = {node.cluster for node in list_ledger_nodes(network) if node.role == "orderer"}
-    return len(clusters or {organization.cluster for organization in network.organizations}) >= MIN_CLUSTERS
+    clusters = {organization.cluster for organization in network.organizations}
+    return platform(network.platform.type).voter_counts is not None and len(clusters) >= MIN_CLUSTERS

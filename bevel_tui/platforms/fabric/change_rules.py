@@ -34,28 +34,21 @@ from bevel_tui.platforms.fabric.images import read_version
 from bevel_tui.platforms.fabric.names import (
     chaincodes,
     channels,
-    fabric_roles,
     find_msp_id,
     has_system_channel,
     is_served_in_cluster,
     list_custom_msp_ids,
     read_state_database,
 )
+from bevel_tui.platforms.fabric.orderer_rules.announcements import describe_changes
+from bevel_tui.platforms.fabric.orderer_rules.orderer_change import list_consenter_changes
+from bevel_tui.platforms.fabric.orderer_rules.refusals import check_dropped_channels, check_orderer_counts
 from bevel_tui.platforms.fabric.partners.membership_rules import list_partner_effects
 from bevel_tui.platforms.fabric.renewal.users import list_users
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.effects import CHANNEL, GENESIS, USER, Effect, make_effect
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.text.enumerations import join_names
-
-_ORDERERS_OF_SYSTEM_CHANNEL = (
-    "with Fabric 2.2, the system channel lists the orderers, and new orderers need that channel's latest "
-    "block; Bevel has playbooks for this task, but no chart"
-)
-_ORDERERS_OF_CHANNELS = (
-    "the configuration of every channel lists the organizations that run orderers; you can change "
-    "the number of their orderers, or remove such an organization from the preset"
-)
 
 
 def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
@@ -70,7 +63,9 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
         yield from refuse_naming_change(
             recorded_state.deployed, wanted, "the IDs of the approved chaincode packages depend on these names"
         )
-    yield from _check_orderer_counts(recorded_state, facts, wanted)
+    yield from check_orderer_counts(recorded_state, wanted)
+    consenter_changes = list_consenter_changes(planned, wanted)
+    yield from check_dropped_channels(recorded_state, planned, wanted, consenter_changes)
     for channel in channels(wanted):
         if channel.name in facts.participants:
             removed = manual_changes.get(name_list(channel.name, "Application"), ManualChanges()).removed
@@ -81,6 +76,7 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
     yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(recorded_state, one))
     yield from compare_with_ledger(recorded_state, wanted).effects
     yield from _describe_channels(recorded_state, planned, wanted)
+    yield from describe_changes(consenter_changes, planned, wanted)
     yield from list_partner_effects(recorded_state, planned, wanted)
     yield from check_chaincodes(recorded_state, planned, wanted)
     if has_system_channel(wanted):
@@ -157,46 +153,6 @@ def _describe_revocations(organization: Organization, previous: Mapping[str, Map
                 sentence = f"user {name}/{user} loses access: its current certificates are revoked"
             result = f"the previous certificates of user {name}/{user} were revoked"
             yield make_effect("user-revoked", f"{name}/{user}", sentence, "risk", f"{USER}{name}/{user}", result=result)
-
-
-def _check_orderer_counts(recorded_state: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
-    """Refuse changes to the number of orderers that a channel update cannot make.
-
-    Updates require Fabric 2.5, and only work for organizations that already run orderers.
-    """
-    owners_by_channel = _list_consenter_owners(facts, wanted)
-    founding_owners = [owner_of(orderer) for orderer in list_orderers(recorded_state.founding)]
-    for index, organization in enumerate(wanted.organizations):
-        name = organization.name
-        count = fabric_roles(organization).orderers
-        counts = [owners.count(name) for owners in owners_by_channel.values()] or [founding_owners.count(name)]
-        can_update = count > 0 and not has_system_channel(wanted)
-        if set(counts) == {count} or (can_update and 0 not in counts):
-            continue
-        if can_update and name in founding_owners:
-            for channel, owners in owners_by_channel.items():
-                if name not in owners:
-                    reason = f"{name} no longer runs orderers for {channel} and can only rejoin with peers"
-                    yield _make_refusal(channel, "orderers-left", "0 orderers", str(count), reason)
-        elif count or name in list_organizations_with_keys(recorded_state):
-            reason = _ORDERERS_OF_SYSTEM_CHANNEL if has_system_channel(wanted) else _ORDERERS_OF_CHANNELS
-            yield Effect(
-                f"organizations[{index}].fabric.orderers", str(max(counts)), str(count), "found", GENESIS, reason
-            )
-
-
-def _list_consenter_owners(facts: ChannelHistory, wanted: Network) -> dict[str, list[str]]:
-    """Return the organization of each consenter, by channel.
-
-    Only the preset's channels are included. If none of them exists yet, all recorded channels are included instead.
-    """
-    names = [channel.name for channel in channels(wanted) if channel.name in facts.consenters] or [*facts.consenters]
-    owners = {name: [owner_of(orderer) for orderer in facts.list_consenters(name)] for name in names}
-    for update in facts.updates:
-        may_remain = update.orderer and not update.joins and update.state != "done"
-        if may_remain and update.channel in owners:
-            owners[update.channel].append(update.organization)
-    return owners
 
 
 def _check_member_keys(
@@ -279,8 +235,8 @@ def _describe_channels(recorded_state: PermanentFacts, planned: ChannelHistory, 
             sentence = f"bevel-tui no longer manages channel {channel.name}; it remains on its orderers and peers"
             yield make_effect("channel-unmanaged", channel.name, sentence, "warning")
     for update in planned.updates:
-        if update.state != "done" and update.channel in names and not update.partner:
-            yield _describe_update(update)
+        if update.state != "done" and update.channel in names and not update.partner and not update.orderer:
+            yield _describe_member_update(update)
 
 
 def _describe_remaining_consenters(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
@@ -307,20 +263,9 @@ def _describe_batches(recorded_state: PermanentFacts, wanted: Network) -> Iterat
             yield make_effect("batch-changes", channel.name, sentence, result=result)
 
 
-def _describe_update(update: Update) -> Effect:
+def _describe_member_update(update: Update) -> Effect:
     name = update.organization
     channel = update.channel
-    orderer = update.orderer
-    if orderer and update.joins:
-        result = f"{name}/{orderer} became a consenter of channel {channel}"
-        return make_effect(
-            "consenter-joins", name, f"{name}/{orderer} becomes a consenter of channel {channel}", result=result
-        )
-    if orderer:
-        result = f"{name}/{orderer} was removed as a consenter of channel {channel}"
-        return make_effect(
-            "consenter-leaves", name, f"{name}/{orderer} is removed as a consenter of channel {channel}", result=result
-        )
     if update.joins:
         result = f"{name} joined channel {channel} and can read its history"
         return make_effect(
@@ -343,13 +288,10 @@ def bound(recorded_state: PermanentFacts, organization: str) -> str | None:
     ]
     if not names:
         return None
-    reason = (
+    return (
         f"the configuration of {', '.join(names)} contains the certificates of {organization}, which would change: "
         "remove the organization from the preset, deploy, and then add it again"
     )
-    if organization in map(owner_of, list_orderers(recorded_state.applied)):
-        return f"{reason}. It can only rejoin with peers, so the other organizations need enough orderers"
-    return reason
 
 
 def check_version(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
