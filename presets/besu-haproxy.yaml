@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
-# The recommended Besu preset: two Kubernetes clusters behind HAProxy Ingress, with the founding organization and
-# the validators in one, and a second organization in the other.
+# A Besu network over two Kubernetes clusters behind HAProxy Ingress, with the founding organization and the
+# validators in one, and a second organization in the other. The ledger stops if the first cluster is lost.
 # Try it without a cluster:        bevel-tui deploy --preset besu-haproxy --sandbox
 # To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1

@@ -14,32 +14,39 @@ from bevel_tui.records.errors import BevelError, Code
 
 
 @click.group(cls=help_format.ClickGroup, invoke_without_command=True)
+@click.option("--all", "shows_all", is_flag=True, help="List all presets. This is the default in a pipe.")
 @click.pass_context
-def command(ctx: click.Context, /) -> None:
+def command(ctx: click.Context, /, shows_all: bool) -> None:
     """List the shipped presets, or print one as a starting point for your own preset.
 
     \b
     Examples:
-      bevel-tui presets show besu-haproxy > my-network.yaml
+      bevel-tui presets --all
+      bevel-tui presets show besu-three-clusters > my-network.yaml
     """
     if ctx.invoked_subcommand is not None:
         return
     if sys.stdout is not None and sys.stdout.isatty():
-        _print_groups()
+        _print_groups(shows_all=shows_all)
     else:
         _print_list()
 
 
-def _print_groups() -> None:
+def _print_groups(*, shows_all: bool) -> None:
     """Print an overview that fits a terminal of 80 by 24."""
     groups = shipped.read_groups()
-    _print_group("Recommended", groups.recommended)
-    _print_group("For special purposes", groups.specialized)
-    click.echo(f"{click.style('Older setups:', bold=True)} {', '.join(groups.superseded)}")
-    click.secho("Other ledgers", bold=True)
-    _print_wrapped("  ", ", ".join(shipped.list_other_ledgers()))
-    click.echo("Try one:   bevel-tui deploy --preset besu-haproxy --sandbox")
-    click.echo("Copy one:  bevel-tui presets show besu-haproxy > my-network.yaml")
+    _print_group("Start with one of these", groups.recommended)
+    if shows_all:
+        _print_group("For special purposes", groups.specialized)
+        click.echo(f"{click.style('Older setups:', bold=True)} {', '.join(groups.superseded)}")
+        click.secho("Other ledgers", bold=True)
+        _print_wrapped("  ", ", ".join(shipped.list_other_ledgers()))
+        return
+    first = next(iter(groups.recommended))
+    others = len(shipped.names()) - len(groups.recommended)
+    click.echo(f"\nTry one:   bevel-tui deploy --preset {first} --sandbox")
+    click.echo(f"Copy one:  bevel-tui presets show {first} > my-network.yaml")
+    click.echo(f"To list {others} more, including those for other ledgers: bevel-tui presets --all")
 
 
 def _print_group(title: str, summaries: Mapping[str, str]) -> None:

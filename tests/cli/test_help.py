@@ -3,7 +3,10 @@ command line takes."""
 
 from __future__ import annotations
 
+import re
 import shlex
+from collections import Counter
+from itertools import takewhile
 
 import click
 import pytest
@@ -47,5 +50,26 @@ def test_help_all_groups_every_command_and_option() -> None:
 def test_help_shows_only_the_everyday_commands() -> None:
     lines = shown("bevel-tui")
     listed = {line.split()[0] for line in lines if line.startswith("  ") and line.split()}
-    assert len([name for name in listed if f"bevel-tui {name}" in COMMANDS]) == 17 and len(lines) <= 42
-    assert {"dns", "connect"} <= listed  # other commands refer to them
+    assert len([name for name in listed if f"bevel-tui {name}" in COMMANDS]) == 18 and len(lines) <= 42
+    assert {"dns", "connect", "sandbox"} <= listed  # other commands and the tutorial refer to them
+
+
+def list_first_options(path: str) -> list[str]:
+    lines = shown(path)
+    section = takewhile(bool, lines[lines.index("Options:") + 1 :])
+    return [re.findall(r"--[a-z-]+", line)[0] for line in section if line.startswith("  -")]
+
+
+def test_help_starts_with_the_options_that_most_people_need() -> None:
+    assert list_first_options("bevel-tui status") == ["--preset", "--output"]
+    deployment = ["--preset", "--sandbox", "--local", "--timeout", "--yes", "--output"]
+    assert list_first_options("bevel-tui deploy") == deployment
+
+
+@pytest.mark.parametrize("path", [path for path in COMMANDS if path != "bevel-tui"])
+def test_help_lists_every_option_once(path: str) -> None:
+    context = click.Context(COMMANDS[path])
+    records = filter(None, (parameter.get_help_record(context) for parameter in COMMANDS[path].get_params(context)))
+    expected = [heading for heading, _ in records if "--help" not in heading]
+    listed = Counter(line.strip().split("  ")[0] for line in shown(path) if line.startswith("  -"))
+    assert [heading for heading in expected if listed[heading] != 1] == []

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from itertools import chain
 from typing import Any
 
 import click
@@ -11,12 +12,14 @@ from bevel_tui.cli.common import options
 from bevel_tui.cli.common.path_options import expand_path_options
 from bevel_tui.cli.common.run_settings import require_valid_settings
 
-#: Help headings for the shared options, each with its options in order.
+#: Help headings for the options that few people need, each with its options in order. All others come first.
 GROUPS = {
-    "Network and clusters": ("preset", "own", "contexts", "namespaces", "kubeconfig"),
-    "Charts": ("charts", "gateway_charts"),
-    "Simulated clusters": ("sandbox", "speed"),
+    "Clusters and organizations": ("--kubeconfig", "--context", "--as", "--namespace", "--domain"),
+    "Rare or destructive changes": ("--allow-destructive", "--forget-cluster", "--corrections"),
+    "Charts": ("--charts", "--gateway-charts"),
+    "Other options": ("--snapshot", "--no-checks", "--vault", "--speed", "--color", "--debug", "--help"),
 }
+_MAIN_OPTIONS = "Options"
 
 #: commands that are never suggested
 DESTRUCTIVE = frozenset({"destroy"})
@@ -72,18 +75,21 @@ class GroupedCommand(click.Command):
             return super().invoke(ctx)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the command's own options, then the shared ones."""
-        heading = {name: title for title, names in GROUPS.items() for name in names}
-        rows: dict[str, list[tuple[str, str]]] = {title: [] for title in ("Options", *GROUPS)}
+        """List the options that most people need, then the others under the headings of `GROUPS`."""
         ctx.default_map = None  # show the built-in defaults, because loading the settings would slow down the help
-        for parameter in self.get_params(ctx):
-            record = parameter.get_help_record(ctx)
-            if record is not None:
-                rows[heading.get(parameter.name or "", "Options")].append(record)
-        for title, option_rows in rows.items():
-            if option_rows:
+        for title, parameters in _group_parameters(self.get_params(ctx)).items():
+            records = list(filter(None, (parameter.get_help_record(ctx) for parameter in parameters)))
+            if records:
                 with formatter.section(title):
-                    formatter.write_dl(option_rows)
+                    formatter.write_dl(records)
+
+
+def _group_parameters(parameters: Sequence[click.Parameter]) -> dict[str, list[click.Parameter]]:
+    """Return the parameters by heading. A required one is always among the main options."""
+    optional = {flag: parameter for parameter in parameters if not parameter.required for flag in parameter.opts}
+    groups = {title: [optional[flag] for flag in flags if flag in optional] for title, flags in GROUPS.items()}
+    grouped = set(chain(*groups.values()))
+    return {_MAIN_OPTIONS: [parameter for parameter in parameters if parameter not in grouped], **groups}
 
 
 class SettingsOptionalCommand(GroupedCommand):
