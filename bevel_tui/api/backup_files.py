@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Literal
 from bevel_tui.api import backup as steps
 from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
@@ -109,10 +110,9 @@ async def write_backups(
         )
         backups = await _save_volumes(saving, cancel, failures) or backups
     for backup in backups:
-        _write_backup(network, backup, options, tell, warn)
+        _write_backup(backup, options, tell)
         failures += _report_missing_objects(network, backup)
-    if options.volumes == "none":
-        _suggest_volumes(network, backups, failures, warn)
+    _warn_about_omissions(network, backups, options, failures, warn)
     recorded = await _record_backups(network, backups, options.kubeconfig, warn)
     others = [organization.name for organization in network.organizations if not organization.managed]
     if others:
@@ -120,7 +120,14 @@ async def write_backups(
     tell(f"To restore a backup: bevel-tui restore {quoted(options.folder / 'FILE')} --key KEY-FILE")
     if failures:
         raise _combine_failures(*failures)
+    tell(_describe_success(backups))
     return recorded
+
+
+def _describe_success(backups: Sequence[Backup]) -> str:
+    count = sum(len(backup.volumes) for backup in backups)
+    volumes = f" and {count} volume{'s' if count > 1 else ''}" if count else ""
+    return f"Backed up the keys{volumes} of {join_names((backup.organization for backup in backups), most=3)}."
 
 
 async def _record_backups(network: Network, backups: Sequence[Backup], kubeconfig: str | None, warn: Tell) -> list[str]:
@@ -158,11 +165,10 @@ def _combine_failures(first: BevelError, *others: BevelError) -> BevelError:
     return BevelError(first.code, first.message, remedy=first.remedy, details=(*first.details, *further_lines))
 
 
-def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell: Tell, warn: Tell) -> None:
+def _write_backup(backup: Backup, options: BackupOptions, tell: Tell) -> None:
     from rich.filesize import decimal
 
     from bevel_tui.operations.backup.backup_file import file_stem, write_new_file
-    from bevel_tui.operations.backup.decide.completeness import describe_gaps
 
     steps.publish_volumes(backup, options.folder)
     path = write_new_file(options.folder / f"{file_stem(backup)}.age", steps.seal_backup(backup, options.recipients))
@@ -171,16 +177,19 @@ def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell
         location = f"snapshot {volume.snapshot['handle']}" if volume.snapshot else str(options.folder / volume.file)
         size = "" if volume.snapshot else f", {decimal(volume.size)}"
         tell(f"{location}: volume {volume.name}{size}")
-    for gap in describe_gaps(network, backup):
+
+
+def _warn_about_omissions(
+    network: Network, backups: Sequence[Backup], options: BackupOptions, failures: Sequence[BevelError], warn: Tell
+) -> None:
+    from bevel_tui.operations.backup.decide.completeness import describe_gaps, unsaved_volumes
+
+    for gap in describe_gaps(network, *backups):
         warn(gap)
-
-
-def _suggest_volumes(network: Network, backups: Sequence[Backup], failures: Sequence[BevelError], warn: Tell) -> None:
-    """Suggest saving the volumes, unless a cluster is missing: stopping another voter could then halt the ledger."""
-    from bevel_tui.operations.backup.decide.completeness import unsaved_volumes
-
+    # With a cluster missing, stopping another voter to save its volumes could halt the ledger.
     is_cluster_missing = any(failure.code == Code.CLUSTER_UNREACHABLE for failure in failures)
-    if not is_cluster_missing and any(unsaved_volumes(network, backup) for backup in backups):
+    has_unsaved_volumes = options.volumes == "none" and any(unsaved_volumes(network, backup) for backup in backups)
+    if has_unsaved_volumes and not is_cluster_missing:
         warn("To save volumes, add: --volumes copy")
 
 

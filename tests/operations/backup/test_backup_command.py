@@ -72,7 +72,8 @@ async def test_a_second_backup_with_fewer_keys_keeps_the_first_and_says_so(
     running: RunningSandbox, tmp_path: Path
 ) -> None:
     folder = tmp_path / "backups"
-    assert (await backup(running, folder))[0] == 0
+    code, listed, _ = await backup(running, folder)
+    assert (code, listed.splitlines()[-1]) == (0, "Backed up the keys of supplychain and carrier.")
     first = saved(folder)
     async with await KubeClient.connect(CONTEXTS[0], str(running.kubeconfig)) as client:
         key = await client.get(VALIDATOR_KEYS)
@@ -104,7 +105,7 @@ async def test_a_lost_organization_comes_back_into_a_changed_network(running: Ru
 
         code, listed, told = await backup(running, tmp_path / "new")
         assert code == 1 and "carrier-bes" in told and "bevel-tui restore FILE" in told
-        assert "objects from supplychain" in listed
+        assert "objects from supplychain" in listed and "Backed up" not in listed
         assert len(saved(tmp_path / "new")) == 1
 
         (tmp_path / "key").write_text(str(KEY))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 
 from bevel_tui.network.model import Network
@@ -104,25 +104,40 @@ def _is_ledger_in_one_cluster(network: Network) -> bool:
     return len({organization.cluster for organization in network.organizations}) == 1
 
 
-def describe_gaps(network: Network, backup: Backup) -> tuple[str, ...]:
-    """Return warnings about data that is not in the backup and may not exist anywhere else."""
+def describe_gaps(network: Network, *backups: Backup) -> tuple[str, ...]:
+    """Return warnings about data that is not in the backups and may not exist anywhere else, each of them once."""
     gaps = []
-    if read_saved_records(backup).successor is not None:
-        gaps.append(
-            f"The backup of {backup.organization} is from a retired cluster (context {backup.context}), so it does not "
-            "contain anything that was written after the move."
-        )
-    if network.vault is not None and not backup.vault:
-        gaps.append(f"The backup of {backup.organization} does not contain its secrets in HashiCorp Vault.")
-    by_content: dict[str, list[str]] = {}
-    for volume in unsaved_volumes(network, backup):
-        by_content.setdefault(volume.content, []).append(volume.release)
-    if by_content:
-        parts = "; ".join(f"{content} ({', '.join(releases)})" for content, releases in by_content.items())
-        gaps.append(
-            f"The backup of {backup.organization} does not contain the data that is stored only on these volumes: {parts}."
-        )
-    return (*gaps, *_describe_unsaved_collections(network, backup))
+    for backup in backups:
+        if read_saved_records(backup).successor is not None:
+            gaps.append(
+                f"The backup of {backup.organization} is from a retired cluster (context {backup.context}), so it does "
+                "not contain anything that was written after the move."
+            )
+    without_vault = [backup.organization for backup in backups if network.vault is not None and not backup.vault]
+    if without_vault:
+        gaps.append(_describe_gap(without_vault, "the secrets in HashiCorp Vault"))
+    gaps += _describe_unsaved_volumes(network, backups)
+    for backup in backups:
+        gaps += _describe_unsaved_collections(network, backup)
+    return tuple(gaps)
+
+
+def _describe_gap(organizations: Collection[str], content: str) -> str:
+    if len(organizations) == 1:
+        return f"The backup of {join_names(organizations)} does not contain {content}."
+    return f"The backups of {join_names(organizations, most=3)} do not contain {content}."
+
+
+def _describe_unsaved_volumes(network: Network, backups: Iterable[Backup]) -> Iterator[str]:
+    organizations: dict[str, None] = {}
+    releases_by_content: dict[str, dict[str, None]] = {}
+    for backup in backups:
+        for volume in unsaved_volumes(network, backup):
+            organizations[backup.organization] = None
+            releases_by_content.setdefault(volume.content, {})[volume.release] = None
+    if organizations:
+        parts = "; ".join(f"{content} ({', '.join(releases)})" for content, releases in releases_by_content.items())
+        yield _describe_gap(organizations, f"the data that is stored only on these volumes: {parts}")
 
 
 def _describe_unsaved_collections(network: Network, backup: Backup) -> Iterator[str]:
