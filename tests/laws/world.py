@@ -33,6 +33,7 @@ from bevel_tui.plan.observed.questions import (
     ChainHeight,
     ComparedBlocks,
     FormerCluster,
+    HasDnsRecords,
     ImportedBundles,
     NewestBlocks,
     ReleaseValues,
@@ -243,6 +244,8 @@ class _Answers(dict):
             return BundleReports(frozenset(), {})
         if isinstance(question, ChainHeight):
             return None if self.world.height is None else ChainHead(self.world.height)
+        if isinstance(question, HasDnsRecords):
+            return True
         if isinstance(question, ComparedBlocks):
             return {}
         if isinstance(question, LedgerMembers):

@@ -83,7 +83,7 @@ def _plan_neighbour(name: str, history: stored_records.StoredHistory, cluster: s
         if recorded_state
         else frozenset()
     )
-    return Neighbour(name, steps, is_stopped=is_stopped, recorded_ports=ports)
+    return Neighbour(name, steps, is_stopped=is_stopped, recorded_ports=ports, preset=other_network)
 
 
 def _plan_needed_steps(network: Network, recorded_state: PermanentFacts | None, planner: Planner) -> Sequence[Step]:

@@ -14,6 +14,9 @@ from ipaddress import ip_network
 from itertools import product
 from typing import TypeGuard
 
+from bevel_tui.gateways import external_dns
+from bevel_tui.gateways.chart_versions import EXTERNAL_DNS_CHART
+from bevel_tui.network.model import Network
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
@@ -25,6 +28,7 @@ from bevel_tui.records.text.address_ranges import is_within
 
 #: the chart origins of gateway releases, which networks can share
 EDGE = frozenset({"gateways", "own"})
+_DOMAIN_FILTERS = "domainFilters"
 _RANGES_ANNOTATION = "service.beta.kubernetes.io/load-balancer-source-ranges"
 
 
@@ -38,6 +42,8 @@ class Neighbour:
     is_stopped: bool = False
     #: the ports in the founding record, including those of nodes that may be missing from `steps`
     recorded_ports: frozenset[int] = frozenset()
+    #: the preset of its last deployment, or None if that is unreadable
+    preset: Network | None = None
 
     def has_port(self, gateway: ObjectRef | None, port: int) -> bool:
         """Return whether the network uses `port` on a gateway. `gateway` refers to the gateway's Service."""
@@ -78,6 +84,15 @@ class OtherNetworks:
         names = {neighbour.network for neighbour in self.neighbours.get(step.cluster, ())}
         return label_network if label_network in names else network
 
+    def list_users(self, step: ReleaseStep) -> list[tuple[Neighbour, ReleaseStep]]:
+        """Return each other network that also installs this release, with its own version of the step."""
+        return [
+            (neighbour, release)
+            for neighbour in self.neighbours.get(step.cluster, ())
+            for release in select_releases(neighbour.steps)
+            if (release.namespace, release.release) == (step.namespace, step.release)
+        ]
+
     def without(self, gone: Collection[tuple[str, str, str]]) -> OtherNetworks:
         """Return a copy without the StorageClasses that belong to the releases in `gone`.
 
@@ -102,7 +117,23 @@ def _is_shared(step: Step) -> TypeGuard[ReleaseStep]:
     return isinstance(step, ReleaseStep) and step.origin in EDGE
 
 
+def is_dns_controller(step: Step) -> TypeGuard[ReleaseStep]:
+    """Return whether the step installs external-dns."""
+    return isinstance(step, ReleaseStep) and step.chart == EXTERNAL_DNS_CHART.name
+
+
+def serves_domain(controller: ReleaseStep, domain: str) -> bool:
+    """Return whether a domain matches the filters of an external-dns release."""
+    return any(f".{domain}".endswith(f".{zone}") for zone in controller.values[_DOMAIN_FILTERS])
+
+
 def _depends_on(other_step: Step, step: Step) -> bool:
+    if isinstance(other_step, DnsStep) and other_step.mode == "external-dns":
+        # a network may rely on external-dns without installing it
+        if is_dns_controller(step):
+            return serves_domain(step, other_step.domain)
+        if isinstance(step, NamespaceStep) and step.namespace == external_dns.NAMESPACE:
+            return True
     if isinstance(step, NamespaceStep):
         return other_step.namespace == step.namespace
     if isinstance(step, DnsStep):
@@ -175,24 +206,24 @@ def _join_release(step: Step, shared: OtherNetworks, network: str) -> Step:
 
 def _find_other_releases(step: ReleaseStep, shared: OtherNetworks) -> dict[str, ReleaseStep]:
     """Return each other network's planned version of this release, by network name."""
-    place = (step.namespace, step.release)
-    return {
-        neighbour.network: release_step
-        for neighbour in shared.neighbours.get(step.cluster, ())
-        for release_step in select_releases(neighbour.steps)
-        if (release_step.namespace, release_step.release) == place
-    }
+    return {neighbour.network: release for neighbour, release in shared.list_users(step)}
 
 
 def merge_ports_and_names(base: Mapping[str, object], more: Mapping[str, object]) -> dict[str, object]:
-    """Return `base` with the ports and DNS names from `more` added. Other differences are ignored."""
+    """Return `base` with the ports, DNS names and domain filters from `more` added. Other differences are ignored."""
     merged = dict(base)
     for key, added in more.items():
         own = base.get(key)
         if key in ANNOTATIONS and isinstance(added, str):
             merged[key] = _merge_names(own, added)
+        elif key == _DOMAIN_FILTERS and isinstance(own, list) and isinstance(added, list):
+            merged[key] = _merge_domains({*own, *added})
         elif isinstance(own, Mapping) and isinstance(added, Mapping):
             merged[key] = merge_ports_and_names(own, added)
+        elif key not in base and isinstance(added, Mapping):
+            nested = merge_ports_and_names({}, added)
+            if nested:
+                merged[key] = nested
         elif _is_port_list(own) and _is_port_list(added):
             by_port = {entry["port"]: entry for entry in (*added, *own)}
             merged[key] = [by_port[port] for port in sorted(by_port)]
@@ -208,6 +239,11 @@ def _is_port_list(value: object) -> TypeGuard[Sequence[Mapping[str, int]]]:
 def _merge_names(first: object, second: str) -> str:
     first_names = str(first).split(",") if first else []
     return ",".join(sorted({*first_names, *second.split(",")}))
+
+
+def _merge_domains(domains: Collection[str]) -> list[str]:
+    """Return the domains in order, without those that another one includes."""
+    return sorted(domain for domain in domains if not any(domain.endswith(f".{parent}") for parent in domains))
 
 
 def refuse_shared_domains(steps: Iterable[Step], shared: OtherNetworks) -> None:
