@@ -238,6 +238,8 @@ class Preview:
     shown: ShownEffects | None = field(default=None, compare=False, repr=False, kw_only=True)
     #: The error with which a deployment would refuse the preset's changes, with its remedies.
     refusal: BevelError | None = field(default=None, compare=False, repr=False, kw_only=True)
+    #: The error that a deployment would stop with before its first change, whatever its cause.
+    error: BevelError | None = field(default=None, compare=False, repr=False, kw_only=True)
 
     @property
     def is_refused(self) -> bool:
@@ -314,6 +316,7 @@ async def preview_deployment(
         unready_nodes=unready_nodes,
         shown=describe_shown(proposal),
         refusal=loss_gate.make_error(refusal for refusal in proposal.refusals if not refusal.is_about_state),
+        error=proposal.error,
     )
 
 

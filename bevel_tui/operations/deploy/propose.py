@@ -43,6 +43,7 @@ def make_command(name: CommandName, options: RunOptions, plan: Plan | None = Non
         close=options.close,
         corrections=options.corrections,
         has_own_charts=options.charts is not None,
+        sets_owner=options.set_owner,
         plan=plan,
     )
 

@@ -109,6 +109,8 @@ class Command:
     close: bool = False
     corrections: bool = False
     has_own_charts: bool = False
+    #: store that this operator runs exactly the managed organizations (``--set-owner``)
+    sets_owner: bool = False
     #: the run ends with checks from a pod in each cluster
     checks_inside: bool = False
     #: the run has already waited for terminating namespaces, and won't wait again
