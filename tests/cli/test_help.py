@@ -70,6 +70,6 @@ def test_help_starts_with_the_options_that_most_people_need() -> None:
 def test_help_lists_every_option_once(path: str) -> None:
     context = click.Context(COMMANDS[path])
     records = filter(None, (parameter.get_help_record(context) for parameter in COMMANDS[path].get_params(context)))
-    expected = [heading for heading, _ in records if "--help" not in heading]
+    expected = [heading for heading, _ in records if heading.startswith("-") and "--help" not in heading]
     listed = Counter(line.strip().split("  ")[0] for line in shown(path) if line.startswith("  -"))
     assert [heading for heading in expected if listed[heading] != 1] == []
