@@ -16,6 +16,8 @@ _STRICT = ConfigDict(extra="forbid")
 
 #: the `LedgerSetting.field` that lists the organizations in a channel
 MEMBERS = "Application/members"
+#: the `LedgerSetting.field` that lists the ``host:port`` of each orderer that votes in a channel
+CONSENTERS = "Orderer/ConsensusType/consenters"
 
 #: The stages of a transaction that a setting can break. ``connect``: clients and nodes find and trust each other.
 #: ``endorse``: the contract is run. ``submit``: the ordering service or the pool accepts the transaction. ``order``: a

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.chain_facts import read_chain_facts
@@ -11,7 +11,15 @@ from bevel_tui.diagnosis.health.gather_evidence import gather_evidence, list_unt
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.judge.ledger import judge_ledger
 from bevel_tui.diagnosis.health.lost_clusters import name_lost_cluster
-from bevel_tui.diagnosis.health.model import YES, Health, Participation, Partners, Verdict, rank_availability
+from bevel_tui.diagnosis.health.model import (
+    YES,
+    Health,
+    Participation,
+    Partners,
+    Verdict,
+    join_node_names,
+    rank_availability,
+)
 from bevel_tui.diagnosis.health.observations import list_observations
 from bevel_tui.diagnosis.health.packet_loss import find_packet_losses, is_only_lossy
 from bevel_tui.diagnosis.health.partitions import add_cuts
@@ -24,7 +32,7 @@ from bevel_tui.diagnosis.health.stalls import (
     list_unshared_pools,
 )
 from bevel_tui.diagnosis.health.summary import describe_restriction, list_tolerated_nodes, summarize_verdict
-from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, list_node_states, read_shape
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.channel_health import evaluate_channels
@@ -120,13 +128,19 @@ def judge_snapshot(
         verdict=judge_ledger(evidence, previous),
         is_obstructed=any(not obstacle.is_unconfirmed for obstacle in evidence.obstacles),
         restriction=chain.restriction,
-        remark=chain.note,
+        remark=chain.note or _describe_joining(states, evidence),
         untested=(*list_untested(snapshot, network, states), *chain.untested),
     )
     health = _explain_stall(snapshot, shape, summarize_verdict(health, evidence))
     health = add_relay_links(health, unreached)
     health = replace(health, tolerated=tuple(list_tolerated_nodes(health, evidence)))
     return _apply_checks(snapshot, network, evidence, health)
+
+
+def _describe_joining(states: Sequence[NodeState], evidence: Evidence) -> str:
+    joining = [state for state in states if state.is_working and evidence.joining.get(state.node)]
+    verbs = "is joining, and does" if len(joining) == 1 else "are joining, and do"
+    return f"{join_node_names(joining)} {verbs} not vote yet" if joining else ""
 
 
 def _merge_testimony(

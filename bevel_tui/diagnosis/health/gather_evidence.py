@@ -17,6 +17,7 @@ from bevel_tui.diagnosis.health.partitions import describe_dns_failures, describ
 from bevel_tui.diagnosis.health.paths import list_ledger_failures
 from bevel_tui.diagnosis.health.stalls import describe_stuck_pools
 from bevel_tui.diagnosis.object_fields import quote
+from bevel_tui.diagnosis.relations.changing_voters import list_changing_voters, list_joining_channels
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
 from bevel_tui.diagnosis.relations.new_members import list_never_joined
 from bevel_tui.network.services import list_services
@@ -35,16 +36,18 @@ def gather_evidence(
 ) -> Evidence:
     """Return the evidence about one network. `health` must already contain the nodes, links, cuts and stuck pools."""
     never_joined = list_never_joined(snapshot, network, health.nodes)
+    changing = list_changing_voters(snapshot, network, health.nodes)
     evidence = Evidence(
         _list_services(shape, never_joined),
         health.nodes,
         shape.metrics,
         snapshot.taken,
-        voters=chain.voters or network.voters,
+        voters=chain.voters or (*changing, *network.voters),
         longest_pause=chain.longest_pause,
         block_age=chain.block_age,
         testimony=chain.testimony,
         never_joined=never_joined,
+        joining={state.node: list_joining_channels(changing, state.node) for state in health.nodes},
         channel_members={name: list_channel_members(snapshot, network.name, name) or set() for name in health.channels},
         lost_clusters=frozenset(list_failing_clusters(snapshot, shape, health)),
         links=health.broken_links,

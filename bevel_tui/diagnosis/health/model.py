@@ -46,6 +46,8 @@ NodeCode = Literal[
     "down", "hung", "unready",
     # It runs, but does not take part.
     "cut-off", "missed-turns", "no-vote", "no-channel", "no-chaincode", "certificate", "ahead", "fork", "never-joined",
+    # It runs, and an unfinished change has yet to give it a vote.
+    "joining",
     # There is no evidence either way.
     "not-installed", "unseen", "unasked", "starting", "no-leader",
 ]  # fmt: skip

@@ -13,6 +13,7 @@ from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, 
 from bevel_tui.diagnosis.health.request_errors import RequestEvaluator
 from bevel_tui.diagnosis.messages.failed_connections import INVALID_CERTIFICATE
 from bevel_tui.diagnosis.object_fields import find_service_pods
+from bevel_tui.diagnosis.relations.changing_voters import list_changing_voters, list_joining_channels
 from bevel_tui.diagnosis.relations.failed_checks import infer_trace, locate_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
@@ -49,6 +50,7 @@ class PathEvaluator:
         self._network = network
         self._shape = shape
         self._states = health.nodes
+        self._changing_voters = list_changing_voters(snapshot, network, health.nodes)
         # a different genesis block explains different hashes
         self._diverged = {} if list_other_ledgers(snapshot) else find_diverged_nodes(snapshot, network, health)
         self._channels = _exclude_nodes(health.channels, self._diverged.values())
@@ -90,7 +92,7 @@ class PathEvaluator:
         if self._shape.network.platform.joins_chain:  # our nodes cannot be judged by comparing them with each other
             finders = [self._find_chain_link, *finders[finders.index(self._find_failed_check) :]]
         elif state.settled <= self._snapshot.taken:
-            finders = [self._find_missing_channels, _find_missing_vote, self._find_left_channel, *finders]
+            finders = [self._find_missing_channels, self._find_missing_vote, self._find_left_channel, *finders]
         for find in (find_unloaded_channel, self._find_invalid_certificate, *finders):
             link = find(state)
             if link:
@@ -145,6 +147,14 @@ class PathEvaluator:
         if not missing or _has_pending_releases(self._snapshot, self._network):
             return None
         return BrokenLink("channel", state, f"{state.node} is not in channel {join_names(missing, most=3)}", missing)
+
+    def _find_missing_vote(self, state: NodeState) -> BrokenLink | None:
+        joining = list_joining_channels(self._changing_voters, state.node)
+        followed = tuple(one.channel for one in state.figures if one.has_leader is None and one.channel not in joining)
+        if state.node.role != "orderer" or not followed:
+            return None
+        reason = f"{state.node} is not voting in channel {join_names(followed, most=3)}"
+        return BrokenLink("vote", state, reason, followed)
 
     def _find_left_channel(self, state: NodeState) -> BrokenLink | None:
         """Detect an orderer that has left a channel, by comparing its metrics with those of the other orderers.
@@ -295,13 +305,6 @@ def _has_pending_releases(snapshot: Snapshot, network: NetworkFacts) -> bool:
     planned = {(s.cluster, s.namespace, s.release) for s in network.steps if s.release and s.organization and s.managed}
     seen = {cluster for cluster, _, _ in planned & installed}
     return any(cluster in seen for cluster, _, _ in planned - installed)
-
-
-def _find_missing_vote(state: NodeState) -> BrokenLink | None:
-    followed = tuple(figures.channel for figures in state.figures if figures.has_leader is None)
-    if state.node.role != "orderer" or not followed:
-        return None
-    return BrokenLink("vote", state, f"{state.node} is not voting in channel {join_names(followed, most=3)}", followed)
 
 
 def list_other_ledgers(snapshot: Snapshot) -> list[CheckResult]:

@@ -23,7 +23,7 @@ _STATES: Mapping[NodeCode, State] = {
     "behind": "behind",
 }
 #: the codes of a node that runs, but that a deployment may have yet to add to the ledger
-UNJOINED: frozenset[NodeCode] = frozenset({"never-joined", "no-channel", "no-vote", "no-chaincode"})
+UNJOINED: frozenset[NodeCode] = frozenset({"never-joined", "joining", "no-channel", "no-vote", "no-chaincode"})
 
 
 class Restart(NamedTuple):

@@ -11,14 +11,19 @@ from bevel_tui.records.network_record import FIRST_DEPLOYMENT, HOME, UNFINISHED,
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 
+def has_unfinished_change(snapshot: Snapshot, network: NetworkFacts) -> bool:
+    """Return whether a run has begun to change a network that was already deployed, and has not finished."""
+    inventories = (cluster.find("ConfigMap", HOME, inventory_name(network.name)) for cluster in snapshot.clusters)
+    marks = {inventory.annotations.get(UNFINISHED) for inventory in inventories if inventory is not None} - {None}
+    return bool(marks) and FIRST_DEPLOYMENT not in marks
+
+
 def list_never_joined(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> frozenset[LedgerNode]:
     """Return the nodes that have never joined the ledger.
 
     Outside an unfinished change, a missing node is a loss. In a first deployment, the genesis lists it already.
     """
-    inventories = (cluster.find("ConfigMap", HOME, inventory_name(network.name)) for cluster in snapshot.clusters)
-    marks = {inventory.annotations.get(UNFINISHED) for inventory in inventories if inventory is not None} - {None}
-    if not marks or FIRST_DEPLOYMENT in marks:
+    if not has_unfinished_change(snapshot, network):
         return frozenset()
     holders = [state for state in states if state.node.role != "chaincode"]
     new = {state.node for state in holders if _is_new(snapshot, network, state)}

@@ -117,6 +117,8 @@ def _refine_condition(
 
 def _describe_running_node(state: NodeState, participation: Participation, health: Health) -> NodeCondition:
     code = participation.code
+    if code == "joining":
+        return NodeCondition("waiting", "joining", participation.reason)
     if code in _LABELS:
         is_ledger_wide = code == "requests-fail" and health.is_down
         mark = "failed" if participation.answer == "no" else AFFECTED if is_ledger_wide else "warning"

@@ -38,6 +38,7 @@ class Evidence:
     - `block_age`: the age of the newest block, for a chain whose nodes have no metrics.
     - `testimony`: what the ledger shows about single nodes, for example that a validator misses its turns.
     - `never_joined`: the nodes of an addition that has not finished.
+    - `joining`: the channels in which an unfinished change has yet to make each orderer a consenter.
     - `channel_members`: the organizations that each channel's own configuration lists, where it was read.
     - `links`: the broken links on the paths to the nodes.
     - `cuts`: the directions in which the nodes of one cluster have no connection to those of another, and
@@ -57,6 +58,7 @@ class Evidence:
     block_age: float | None = None
     testimony: Mapping[LedgerNode, Participation] = field(default_factory=dict)
     never_joined: frozenset[LedgerNode] = frozenset()
+    joining: Mapping[LedgerNode, tuple[str, ...]] = field(default_factory=dict)
     channel_members: Mapping[str, set[str]] = field(default_factory=dict)
     obstacles: Sequence[Obstacle] = ()
     links: Sequence[BrokenLink] = ()

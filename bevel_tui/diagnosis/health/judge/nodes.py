@@ -21,6 +21,7 @@ from bevel_tui.diagnosis.health.model import (
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.records.snapshot import LedgerMetrics
+from bevel_tui.records.text.enumerations import join_names
 
 #: The links that hinder a node's own clients. The node still votes and endorses over its open connections.
 _HINDERING_CODES: dict[Link, NodeCode] = {"requests": "requests-fail", "blocks": "behind", "download": "syncing"}
@@ -33,6 +34,9 @@ def judge_node(evidence: Evidence, state: NodeState) -> tuple[Participation, ...
     if state.state == "down":
         return (_judge_down_node(state),)
     findings = [_judge_link(link) for link in evidence.links if link.state.node == state.node and link.link != "pod"]
+    if state.is_working and (channels := evidence.joining.get(state.node)):
+        reason = f"{state.node} is joining {join_names(channels, most=3)}, and does not vote yet"
+        findings.append(Participation("no", "joining", reason, channels))
     if state.node in evidence.testimony:
         findings.append(evidence.testimony[state.node])
     if not evidence.joins_chain:

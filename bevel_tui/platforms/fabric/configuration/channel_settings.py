@@ -18,6 +18,7 @@ from typing import NamedTuple
 from bevel_tui.platforms.fabric.configuration.certificate_names import describe_certificate, list_revoked_serials
 from bevel_tui.platforms.fabric.definitions.ledger_messages import read_channel_policy
 from bevel_tui.protobuf import read_bytes, read_fields, read_number, read_text
+from bevel_tui.records import ledger_configuration
 from bevel_tui.records.ledger_configuration import LedgerSetting
 from bevel_tui.records.preset_problem import printable
 
@@ -26,7 +27,7 @@ MAX_MESSAGES = "Orderer/BatchSize/max_message_count"
 ABSOLUTE_BYTES = "Orderer/BatchSize/absolute_max_bytes"
 PREFERRED_BYTES = "Orderer/BatchSize/preferred_max_bytes"
 CONSENSUS_STATE = "Orderer/ConsensusType/state"
-CONSENTERS = "Orderer/ConsensusType/consenters"
+CONSENTERS = ledger_configuration.CONSENTERS
 ORDERER_ADDRESSES = "OrdererAddresses"
 #: separates the items in the value of a list
 SEPARATOR = ", "
