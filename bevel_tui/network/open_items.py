@@ -11,7 +11,7 @@ from ipaddress import ip_network
 from bevel_tui.network.fatal_losses import describe_cluster_losses, find_critical_clusters
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_services
-from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
+from bevel_tui.network.surviving_layout import describe_layout, find_surviving_layout
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.open_items import OpenAction, OpenItem
 from bevel_tui.records.text.enumerations import join_names
@@ -77,7 +77,10 @@ def _evaluate_cluster_loss(network: Network) -> OpenItem:
     critical = find_critical_clusters(network)
     if critical:
         summary = f"stops without {join_names(critical, 'or', most=3)}"
-        action: OpenAction = "spread" if _can_spread_voters(network) else "back-up-volumes"
+        layout = find_surviving_layout(network)
+        if layout:
+            text += f" With {describe_layout(network, layout)}, it would survive."
+        action: OpenAction = "spread" if layout else "back-up-volumes"
         return OpenItem(topic="cluster-loss", state="warning", text=text, summary=summary, action=action)
     if losses.warnings:
         summary = "private data needs volume backups"
@@ -85,9 +88,3 @@ def _evaluate_cluster_loss(network: Network) -> OpenItem:
     has_voters = any(service.kind == "consensus" for service in list_services(network))
     is_known = has_voters and not network.platform.joins_chain
     return OpenItem(topic="cluster-loss", state="ok" if is_known else "unknown", text=text)
-
-
-def _can_spread_voters(network: Network) -> bool:
-    """Return whether changing the number of nodes in a running network could remove its critical clusters."""
-    clusters = {organization.cluster for organization in network.organizations}
-    return platform(network.platform.type).voter_counts is not None and len(clusters) >= MIN_CLUSTERS

@@ -53,3 +53,4 @@ def test_uneven_validators_in_three_clusters_can_be_spread():
     preset["organizations"][0]["besu"]["validators"] = 5
     loss = list_open_items(Network.model_validate(preset), ())[2]
     assert (loss.summary, loss.action) == ("stops without east", "spread")
+    assert loss.text.endswith("With 2, 2 and 2 validators, it would survive.")

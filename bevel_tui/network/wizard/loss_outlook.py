@@ -9,6 +9,7 @@ from bevel_tui.network.fatal_losses import describe_data_losses, find_critical_c
 from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_services
+from bevel_tui.network.surviving_layout import VoterLayout, describe_layout, find_surviving_layout
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS, Service
 from bevel_tui.platforms.registry import PLATFORMS
@@ -38,7 +39,24 @@ def predict_losses(draft: Draft) -> LossOutlook:
     would_spread = draft.kept_layout != draft.platform and PLATFORMS[draft.platform].voter_counts
     if outlook.state == "warning" and len(names) < MIN_CLUSTERS and would_spread:
         return outlook._replace(sentence=f"{outlook.sentence} Three clusters avoid that.")
+    if outlook.state == "warning" and (layout := find_draft_layout(draft)):
+        return outlook._replace(sentence=f"{outlook.sentence} {describe_layout(network, layout)} avoid that.")
     return outlook
+
+
+def find_draft_layout(draft: Draft) -> VoterLayout:
+    """Return the voters with which the network that the user is editing would survive, if it needs other ones."""
+    network = draft.evaluate().network
+    return {} if network is None else find_surviving_layout(network)
+
+
+def spread_draft_voters(draft: Draft) -> None:
+    """Give the organizations the voters of `find_draft_layout`."""
+    record = PLATFORMS[draft.platform]
+    if record.voter_counts is None:
+        return
+    for index, count in enumerate(find_draft_layout(draft).values()):
+        draft.set(("organizations", index, record.roles_field, record.voter_counts.field), count)
 
 
 def assess_network(network: Network) -> LossOutlook:

@@ -8,14 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from functools import cache
-from typing import cast
 
 from bevel_tui.network.fatal_losses import find_critical_clusters
 from bevel_tui.network.model import API_VERSION, Network
+from bevel_tui.network.surviving_layout import list_even_counts
 from bevel_tui.platforms import registry
-from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
-
-_MAX_PER_CLUSTER = 3
 
 
 def spread_voters(platform: str, homes: Sequence[str]) -> list[dict[str, int]]:
@@ -24,16 +21,11 @@ def spread_voters(platform: str, homes: Sequence[str]) -> list[dict[str, int]]:
     The first organization in a cluster runs all of its voters, so adding a second one changes no other. The list is
     empty if the platform has no layout that survives the loss of one of these clusters.
     """
-    record = registry.platform(platform)
-    voters = record.voter_counts
-    clusters = list(dict.fromkeys(homes))
-    if voters is None or len(clusters) < MIN_CLUSTERS:
+    voters = registry.platform(platform).voter_counts
+    if voters is None:
         return []
-    size = len(clusters)
-    fewest = sum(cast("int", record.proposed_nodes(index, size)[voters.field]) for index in range(size))
-    for total in range(fewest, _MAX_PER_CLUSTER * size + 1, voters.step):
-        each, extra = divmod(total, size)
-        counts = (each + 1,) * extra + (each,) * (size - extra)
+    clusters = list(dict.fromkeys(homes))
+    for counts in list_even_counts(platform, len(clusters)):
         if _is_resilient(platform, voters.field, counts):
             unassigned = dict(zip(clusters, counts, strict=True))
             return [{voters.field: unassigned.pop(home, 0)} for home in homes]

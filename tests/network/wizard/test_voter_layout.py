@@ -211,9 +211,9 @@ def test_editor_locks_the_settings_that_the_review_calls_permanent(platform, set
     assert find_lock(running, field)
 
 
-def test_ordering_organizations_are_permanent():
+def test_an_organization_that_starts_with_orderers_must_keep_one():
     draft = propose("fabric", 4)
     assert ("organizations", 0, "fabric", "orderers") in list_permanent_choices(draft)
     recorded_state = RecordedState.of(draft.evaluate().network)
-    draft.set(("organizations", 3, "fabric", "orderers"), 2)
+    draft.set(("organizations", 1, "fabric", "orderers"), 0)
     assert "found" in {effect.kind for effect in list_effects(recorded_state, draft.evaluate().network)}
