@@ -12,7 +12,7 @@ TRANSACTION_CHARTS = frozenset({"fabric-chaincode-approve", "fabric-chaincode-co
 
 
 def list_undone_changes(saved: Network, current: Network, channel: str) -> list[str]:
-    """Name the private data, removals and revocations that are lost. `saved` is the preset in the backup."""
+    """Name the private data, removals, new orderers and revocations that are lost. `saved` is the preset in the backup."""
     undone = []
     for chaincode in chaincodes(current):
         if channel in chaincode.channels:
@@ -22,6 +22,8 @@ def list_undone_changes(saved: Network, current: Network, channel: str) -> list[
     undone += [f"the removal of {name}" for name in sorted(former_members - members)]
     orderers = set(list_nodes(saved, "orderer")) - set(list_nodes(current, "orderer"))
     undone += [f"the removal of {owner}/{name}" for owner, name in sorted(orderers)]
+    added = set(list_nodes(current, "orderer")) - set(list_nodes(saved, "orderer"))
+    undone += [f"the addition of {owner}/{name}" for owner, name in sorted(added)]
     users = _list_users(saved, former_members & members) - _list_users(current, members)
     return undone + [f"the revocation of user {name}" for name in sorted(users)]
 

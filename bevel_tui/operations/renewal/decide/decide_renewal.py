@@ -5,13 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.model import Network
 from bevel_tui.operations.renewal.decide.certificate_secrets import CertificateSecret, find_due_secrets
 from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope, list_due_organizations
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.observed_state import apply_to_each
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, find_preparing_container
+from bevel_tui.platforms.common.membership import CONSENTER_JOINS, CONSENTER_LEAVES
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import Step
 
@@ -58,9 +61,26 @@ def list_due_renewals(proposal: Proposal, scope: RenewalScope) -> RenewalProposa
 def decide_renewal(proposal: Proposal, scope: RenewalScope) -> RenewalProposal:
     """Return the renewals that are due.
 
-    Unlike `list_due_renewals`, raise BevelError if an affected organization is stopped.
+    Unlike `list_due_renewals`, raise BevelError if an affected organization is stopped, or a change of orderers is
+    unfinished. The latter does not apply once a certificate has expired, because the change could then never finish.
     """
     renewal = list_due_renewals(proposal, scope)
     due = [organization for organization in renewal.organizations if organization.due or organization.ca_due]
+    if due and not any(report.ends <= proposal.running.time for report in renewal.list_reports()):
+        _refuse_during_orderer_change(proposal)
     apply_to_each(lambda organization: find_preparing_container(organization, proposal.running), due)
     return renewal
+
+
+def _refuse_during_orderer_change(proposal: Proposal) -> None:
+    """A renewal updates the channels through each organization's own orderers, which may not serve them yet."""
+    facts = proposal.former_state
+    if facts is None or facts.is_complete:
+        return
+    if any(effect.code in (CONSENTER_JOINS, CONSENTER_LEAVES) for effect in list_effects(facts, facts.applied)):
+        name = proposal.network.name
+        raise BevelError(
+            Code.DESTRUCTIVE,
+            f"Certificates cannot be renewed while a change of the orderers of {name} is unfinished. Nothing was changed.",
+            remedy="Finish the change by deploying its preset again, or undo it by deploying the previous one. Then renew.",
+        )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from bevel_tui.platforms.common.membership import CONSENTER_JOINS, CONSENTER_LEAVES
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.fabric.channel_members import owner_of
 from bevel_tui.platforms.fabric.history import ChannelHistory
@@ -45,7 +46,7 @@ def _describe_consenters(changes: Sequence[ConsenterChange], *, joins: bool) -> 
     for (owner, where), orderers in groups.items():
         sentence, result = _CONSENTER_SENTENCES[joins, len(orderers) > 1]
         words = {"orderers": join_names(orderers), "where": where}
-        code = "consenter-joins" if joins else "consenter-leaves"
+        code = CONSENTER_JOINS if joins else CONSENTER_LEAVES
         yield make_effect(code, owner, sentence.format(**words), result=result.format(**words))
 
 
