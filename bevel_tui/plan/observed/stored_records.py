@@ -71,6 +71,8 @@ LEAVING_KEY = "leaving.yaml"
 
 #: prefix under which the founding record stores the last inventory of a stopped network
 STOPPED_PREFIX = "stopped."
+#: key in the founding record with a number that each deployment raises if it changes the network while a cluster is away
+GENERATION_KEY = "generation"
 
 
 def founding_ref(network: str) -> ObjectRef:
@@ -171,6 +173,14 @@ def list_stopped_presets(records: Mapping[str, Mapping[str, str]]) -> dict[str, 
     return presets
 
 
+def select_current(histories: Iterable[StoredHistory]) -> list[StoredHistory]:
+    """Leave out the records of clusters that were away during a later deployment."""
+    generations = [(history, history.founding.get(GENERATION_KEY, "")) for history in histories]
+    numbers = [(history, int(text) if text.isdecimal() else 0) for history, text in generations]
+    newest = max((number for _, number in numbers), default=0)
+    return [history for history, number in numbers if number == newest or not history.founding]
+
+
 def select_inventory(histories: Collection[StoredHistory]) -> Mapping[str, str]:
     """Return the authoritative inventory among a network's clusters, or an empty mapping.
 
@@ -178,6 +188,7 @@ def select_inventory(histories: Collection[StoredHistory]) -> Mapping[str, str]:
     interrupted run, the inventories may differ. One that still lists what the run was removing then wins, and otherwise
     the most common one.
     """
+    histories = select_current(histories)
     records = [(history.inventory, history.inventory_backup) for history in histories]
     if not any(data and not backup for data, backup in records):
         records += [(history.kept_inventory, history.founding_backup) for history in histories]
@@ -192,6 +203,7 @@ def select_inventory(histories: Collection[StoredHistory]) -> Mapping[str, str]:
 
 def select_founding(histories: Iterable[StoredHistory]) -> Mapping[str, str]:
     """Return the authoritative founding record among a network's clusters, or an empty mapping."""
+    histories = select_current(histories)
     return next(iter(select_latest((history.founding, history.founding_backup) for history in histories)), {})
 
 
@@ -201,7 +213,7 @@ def load_recorded_fingerprints(stored: Mapping[str, StoredHistory]) -> dict[str,
     Records from backups are ignored, because another organization may have received new keys since the backup.
     """
     recorded: dict[str, fingerprints.Fingerprint] = {}
-    for history in stored.values():
+    for history in select_current(stored.values()):
         if not history.founding_backup:
             recorded = fingerprints.read_recorded(history.founding) | recorded
     return recorded
