@@ -8,7 +8,7 @@ the record also includes those that are no longer in the preset. This module doe
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
@@ -98,7 +98,9 @@ def _describe_package(chaincode: Chaincode) -> str:
     return (chaincode.external and chaincode.external.address) or "a server in the cluster"
 
 
-def plan_definitions(recorded: Definitions, network: Network, sequences: Mapping[str, int]) -> dict[str, Definition]:
+def plan_definitions(
+    recorded: Definitions, network: Network, sequences: Mapping[str, int], absent: Container[str] = ()
+) -> dict[str, Definition]:
     """Return the definitions to record for a deployment of `network`.
 
     `sequences` holds the numbers that the ledger requires where they don't follow from the record.
@@ -199,3 +201,18 @@ def load_definition(data: Mapping[str, Any]) -> Definition:
         "replaces": data["replaces"] and load_definition(data["replaces"]),
     }
     return Definition(**{**data, **nested})
+
+
+def dump_sequences(definitions: Definitions) -> dict[str, tuple[int, int]]:
+    """Serialize the numbers in the oldest record format: the preset's sequence for the channel's first and last one."""
+    return {place: (one.first, one.sequence) for place, one in definitions.items() if one.sequence > 1}
+
+
+def load_sequences(data: Mapping[str, tuple[int, int]]) -> dict[str, Definition]:
+    """Deserialize the output of `dump_sequences`."""
+    return {place: Definition(last, first) for place, (first, last) in data.items()}
+
+
+def has_history(definitions: Definitions) -> bool:
+    """Return whether the definitions differ from those that the preset would give a new network."""
+    return any(definition.first != 1 for definition in definitions.values())

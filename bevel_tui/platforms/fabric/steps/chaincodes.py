@@ -17,7 +17,7 @@ import json
 import struct
 import tarfile
 import zlib
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -29,6 +29,7 @@ from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
 from bevel_tui.platforms.common.service_names import choose_service_suffix
 from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, format_invoke_arguments, list_admin_msp_items
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
+from bevel_tui.platforms.fabric.definitions.committed import Definitions
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import (
@@ -38,9 +39,10 @@ from bevel_tui.platforms.fabric.names import (
     releases_by_role,
     split_by_channel,
 )
+from bevel_tui.platforms.fabric.patch_names import LEDGER_SEQUENCE
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
-from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
+from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id, revise_step
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import Expected, HandoffStep, ObjectRef, ReleaseStep, SecretStep, Step
@@ -117,6 +119,9 @@ def releases_of(network: Network, organization: Organization) -> Mapping[str, Ma
 class Chaincodes(FabricView):
     """Plans the chaincode steps, which follow the channel steps."""
 
+    definitions: Definitions = field(default_factory=dict)
+    #: the organizations that are absent from the run
+    absent: Container[str] = ()
     #: the first step planned for each release, reused for other organizations that have the same release
     _first_steps: dict[NamedRelease, ReleaseStep] = field(default_factory=dict, init=False, repr=False, compare=False)
     #: the values shared by an organization's chaincodes, keyed by organization and peer name
@@ -133,7 +138,18 @@ class Chaincodes(FabricView):
         for chaincode in chaincodes(self.network):
             for step in self.lifecycle(chaincode):
                 planned.setdefault(step.id, step)  # a CA handoff may be shared by several chaincodes
-        return list(planned.values())
+        return [self._renumber(step) if isinstance(step, ReleaseStep) else step for step in planned.values()]
+
+    def _renumber(self, step: ReleaseStep) -> ReleaseStep:
+        """Give an approval or commit its channel's sequence number."""
+        if step.chart not in ("fabric-chaincode-approve", "fabric-chaincode-commit"):
+            return step
+        chaincode = step.values["chaincode"]
+        definition = self.definitions.get(f"{chaincode['name']}/{step.values['channel']['name']}")
+        if definition is None or definition.first == 1:
+            return step
+        step = replace(step, patches=tuple(patch for patch in step.patches if patch != LEDGER_SEQUENCE))
+        return revise_step(step, {"chaincode": {"sequence": chaincode["sequence"] - definition.first + 1}})
 
     def lifecycle(self, chaincode: Chaincode) -> list[Step]:
         """Return all steps for one chaincode.
