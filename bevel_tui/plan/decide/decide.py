@@ -8,7 +8,7 @@ fetch them.
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 
 from bevel_tui.network.defaults import resolve_defaults
@@ -19,7 +19,6 @@ from bevel_tui.plan.decide import (
     network_state,
     remaining_organizations,
     removals,
-    shared_gateways,
 )
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.dropped_nodes import warn_about_dropped_nodes
@@ -30,7 +29,7 @@ from bevel_tui.plan.decide.joined_validators import list_replaced_validators
 from bevel_tui.plan.decide.listener_names import name_listeners
 from bevel_tui.plan.decide.lost_redundancy import warn_about_critical_clusters
 from bevel_tui.plan.decide.move_rules import check_moves
-from bevel_tui.plan.decide.node_ports import compare_shared_gateways
+from bevel_tui.plan.decide.neighbours.share_clusters import share_clusters
 from bevel_tui.plan.decide.option_effects import add_option_effects
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.removals import describe_staying_releases
@@ -41,10 +40,8 @@ from bevel_tui.plan.decide.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState
 from bevel_tui.plan.removal_order import removal_order
-from bevel_tui.plan.step_queries import locate_release, select_releases
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import ReleaseStep, Step
 
 
@@ -55,7 +52,7 @@ def decide(network: Network, running: ObservedState, command: Command) -> Propos
     preset is invalid, the records are unreadable, or a read was forbidden or got no response.
     """
     if command.plan is None:
-        proposal = _merge_shared_gateways(plan_command(network, running, command))
+        proposal = share_clusters(plan_command(network, running, command))
         if command.goal.runs_preset:
             proposal = correct_stuck_gateways(proposal)
     else:
@@ -75,39 +72,6 @@ def decide(network: Network, running: ObservedState, command: Command) -> Propos
     if goal.uses_data:
         return proposal.evaluate(network_state.list_state_effects(proposal))
     return proposal
-
-
-def _merge_shared_gateways(proposal: Proposal) -> Proposal:
-    """Configure the gateways for all networks in their cluster, or record the conflict that prevents sharing."""
-    steps = proposal.plan.steps
-    command = proposal.command
-    name = proposal.network.name
-    shared = proposal.shared.without(_list_releases(proposal.former_steps) - _list_releases(steps))
-    try:
-        shared_gateways.refuse_shared_domains(proposal.installed_steps, shared)
-        joined = shared_gateways.join_shared_releases(steps, shared, name)
-        proposal = _check_shared_gateways(proposal, shared)
-    except BevelError as conflict:
-        # other commands don't change anything that the networks share, and backups must remain possible
-        return replace(proposal, conflict=conflict) if command.goal.changes_releases else proposal
-    if command.goal.changes_releases:
-        joined = cluster_rules.exclude_clusters(joined, command.forgotten)
-    return proposal if joined == steps else replace(proposal, plan=replace(proposal.plan, steps=joined))
-
-
-def _check_shared_gateways(proposal: Proposal, shared: shared_gateways.OtherNetworks) -> Proposal:
-    """Warn about settings that a shared gateway ignores. Raise BevelError if it cannot serve this network."""
-    steps = proposal.installed_steps
-    name = proposal.network.name
-    shared_gateways.refuse_taken_ports(steps, shared)
-    proposal = proposal.add_notices(compare_shared_gateways(steps, shared, name))
-    shared_gateways.refuse_unenforced_ranges(steps, shared, name)
-    texts = shared_gateways.describe_ignored_annotations(steps, shared, name)
-    return proposal.add_notices(Notice(level="warning", text=text, code="gateway-annotations-differ") for text in texts)
-
-
-def _list_releases(steps: Iterable[Step]) -> set[tuple[str, str, str]]:
-    return set(map(locate_release, select_releases(steps)))
 
 
 def _check_clusters(proposal: Proposal) -> Proposal:
