@@ -52,6 +52,7 @@ from bevel_tui.api.documents import (
     secret_problem,
 )
 from bevel_tui.api.handoff import hand_over, open_bundle, take_over
+from bevel_tui.api.inventory import read_deployed
 from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
 from bevel_tui.api.previews import (
     changes,
@@ -139,6 +140,7 @@ __all__ = [
     "publish_volumes",
     "published",
     "query_contract",
+    "read_deployed",
     "renew",
     "restore_backup",
     "restore_volumes",

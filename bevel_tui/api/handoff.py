@@ -26,13 +26,17 @@ async def hand_over(network: Network, receivers: Iterable[str], options: RunOpti
 
     The bundle contains the data that those organizations need, as far as it is available yet.
 
-    Raises BevelError: handoff-empty if nothing is available yet, or step-failed if the data must not leave the cluster.
+    Raises BevelError: handoff-empty if nothing is available yet, step-failed if the data must not leave the cluster,
+    or usage if the clusters run the network under other domains.
     """
     from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.network.recorded_domains import refuse_other_domains
     from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
     from bevel_tui.operations.deploy.read_running_network import read_recorded_state
 
     stored_state = await read_recorded_state(network, options or RunOptions())
+    if stored_state is not None:
+        refuse_other_domains(network, stored_state.applied)
     recorded_state = None if stored_state is None else stored_state.after(network)
     return await make_bundle(
         network,

@@ -55,7 +55,7 @@ def command(
     from bevel_tui.cli.output import dns
     from bevel_tui.cli.output.choose_renderer import results
 
-    network = options.load_network(preset)
+    network = options.load_deployed(preset)
     if cluster is not None and cluster not in {network_cluster.name for network_cluster in network.clusters}:
         raise click.UsageError(f"The preset has no cluster named {cluster}.")
     domain_states = asyncio.run(api.domains(network, api.RunOptions(kubeconfig=kubeconfig, journal=False)))

@@ -79,7 +79,7 @@ def command(
         return
     _refuse_partners(network)
     _require_domains(network)
-    _compare_with_clusters()
+    _compare_with_clusters(network)
     if form == "network-yaml":
         write_network_yaml(network, output, force=force)
         return
@@ -146,15 +146,20 @@ def _keep_older_defaults(network: Network, form: str) -> Network:
     return assume_running(network)
 
 
-def _compare_with_clusters() -> None:
+def _compare_with_clusters(network: Network) -> None:
     """If the network was found in the clusters, warn about the releases that the exported files would change.
 
-    Raises BevelError if the files would break the network.
+    For a preset file, the clusters are only read if `--context` names them, and need not respond. Raises BevelError if
+    the files would break the network.
     """
     from bevel_tui.api.previews import compare_export
+    from bevel_tui.network.recorded_domains import refuse_other_domains
 
     deployed = options.get_found_network()
     if deployed is None:
+        recorded = asyncio.run(api.read_deployed(network)) if options.get_context_options() else None
+        if recorded is not None:
+            refuse_other_domains(network, recorded)
         return
     names = asyncio.run(compare_export(deployed.network))
     if names:

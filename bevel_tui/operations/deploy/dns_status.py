@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from contextlib import aclosing
+from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
+from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.require_members import require_members
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
@@ -17,6 +20,7 @@ from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.auto_domains import find_undecided
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.observed.deployed_domains import apply_deployed_domains
 from bevel_tui.plan.step_queries import get_gateway_of
 from bevel_tui.reachability.dns.terraform import detect_provider
 from bevel_tui.records.dns import DomainState
@@ -41,6 +45,12 @@ async def read_domain_states(
     names = {step.cluster for step in _list_own_domains(plan)}
     async with open_clusters(network, names, options.kubeconfig, backends.connect) as clusters:
         await require_members(network, clusters)
+        deployed = await evaluate(
+            partial(apply_deployed_domains, network), start_observation(network, clusters), clusters
+        )
+        if deployed is not network:
+            network = deployed
+            plan = build(network)
         if find_undecided(plan):
             proposal = await make_proposal(network, clusters, make_command("read", options), options, backends)
             network = proposal.network

@@ -36,7 +36,7 @@ from bevel_tui.network.context_option import use_operator_settings
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import organizations_in, seen_by
-from bevel_tui.network.recorded_domains import use_recorded_domains
+from bevel_tui.network.recorded_domains import use_deployed_domains, use_recorded_domains
 from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.changed_objects import ClusterComparison
 from bevel_tui.operations.watch.check_result_store import CheckResultStore
@@ -543,7 +543,8 @@ class Watching:
         deployed = use_operator_settings(preset, stored)
         if deployed == preset:
             self._followed.add(preset.name)
-        current = deployed if preset.name in self._followed else use_recorded_domains(preset, (stored,))
+        with_domains = use_deployed_domains(use_recorded_domains(preset, (stored,)), stored)
+        current = deployed if preset.name in self._followed else with_domains
         if current != preset:
             self._add_network(current, dump(current))
 
