@@ -67,6 +67,11 @@ def find_quorum(world: World, channel: SimulatedChannel, orderers: Mapping[str, 
     if start not in active:
         return []
     links = {c: {orderers[c].reaches(world, address) for address in channel.consenters} for c in active}
+    # An open connection may outlast a fault in one direction, but a new consenter has none.
+    channel.uncontacted -= {reached for c in active for reached in links[c] if reached != c}
+    active -= channel.uncontacted - {start}
+    if start in channel.uncontacted:
+        return [start]
     connected = [start]
     for consenter in connected:  # The list grows during the loop.
         connected += [c for c in sorted(active.difference(connected)) if c in links[consenter] or consenter in links[c]]

@@ -148,10 +148,7 @@ def _submit_update(context: PodContext, channel: SimulatedChannel, document: dic
             f"{error_prefix}: error authorizing update: error validating ReadSet: readset expected key [Group]  {group} at "
             f"version {document['sequence']}, but got version {channel.sequence}"
         )
-    administrators = channel.members
-    if orderer or batch:
-        ordering = [msp for msp in channel.block["orderer"] if msp not in channel.removed_orderer_msps]
-        administrators = {msp: channel.block["organizations"][msp]["admin"] for msp in ordering}
+    administrators = channel.ordering if orderer or batch else channel.members
     signed = {msp for msp, admin in document["signatures"].items() if administrators.get(msp) == admin}
     is_allowed = len(signed) * 2 > len(administrators) if orderer or batch else channel.allows("Admins", signed)
     if not is_allowed:
@@ -200,11 +197,19 @@ def _update_consenters(channel: SimulatedChannel, document: dict[str, Any]) -> N
     if document["joins"]:
         channel.consenters[document["orderer"]] = document["certificate"]
         channel.addresses[key].append(document["orderer"])
+        channel.known_orderers[document["orderer"]] = document["certificate"]
+        channel.uncontacted.add(document["certificate"])
+        if document["certificate"] in channel.evicted:
+            channel.evicted.remove(document["certificate"])
+            channel.orderers.add(document["certificate"])
         return
-    channel.orderers.discard(channel.consenters.pop(document["orderer"]))
+    removed = channel.consenters.pop(document["orderer"])
+    if removed in channel.orderers:
+        channel.orderers.remove(removed)
+        channel.evicted.add(removed)
     zone = document["orderer"].partition(".")[2]
     if document.get("leaver") and all(address.partition(".")[2] != zone for address in channel.consenters):
-        channel.removed_orderer_msps.add(document["member"])
+        del channel.ordering[document["member"]]
 
 
 async def _store_update(context: PodContext, encoded: str) -> None:

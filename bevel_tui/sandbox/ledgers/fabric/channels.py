@@ -45,12 +45,11 @@ async def fetch_simulated_channel(context: PodContext, authority: bytes) -> Simu
     missing = f"Error: genesis block file not found open {name}.block: no such file or directory"
     certificate = await connect_orderer(context, name)
     channel = context.world.ledger(Ledgers).channels.get(name)
-    if channel is None or digest(certificate) not in channel.orderers:
+    if channel is None or not channel.is_served_by(digest(certificate)):
         raise context.fail(f"Error: can't read the block: &{{NOT_FOUND}}\n{missing}")
     synchronize(context.world, channel, ends_election=True)
     member = context.env.get("CORE_PEER_LOCALMSPID", "")
-    readers = {*channel.members, *channel.block["orderer"]} - (channel.removed_orderer_msps - channel.members.keys())
-    if member not in readers or not channel.trusts(member, authority):
+    if not channel.has_organization(member) or not channel.trusts(member, authority):
         raise context.fail(f"Error: can't read the block: &{{FORBIDDEN}}\n{missing}")
     return channel
 

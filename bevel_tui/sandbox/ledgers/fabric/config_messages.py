@@ -29,7 +29,6 @@ CONFIG = 1
 def encode_config(world: World, channel: SimulatedChannel) -> bytes:
     """Encode a channel's configuration as a Config message."""
     consensus = encode_consensus_type(world.ledger(Ledgers), channel.consenters, channel.is_in_maintenance)
-    ordering = (msp for msp in channel.block["orderer"] if msp not in channel.removed_orderer_msps)
     batch = _DEFAULT_BATCH | channel.batch
     sizes = encode(*((number, batch[key]) for number, key in enumerate(_BATCH_SIZES, start=1)))
     application = (
@@ -37,7 +36,7 @@ def encode_config(world: World, channel: SimulatedChannel) -> bytes:
         *_encode_policies(_ACCESS_POLICIES | channel.policies),
     )
     orderer = (
-        *_encode_organizations(channel, "Orderer", ordering),
+        *_encode_organizations(channel, "Orderer", channel.ordering),
         (3, consensus),
         _encode_value("BatchSize", sizes),
         _encode_value("BatchTimeout", encode((1, batch["timeout"]))),

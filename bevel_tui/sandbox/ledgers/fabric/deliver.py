@@ -22,7 +22,7 @@ def _deliver(port: int, encode_block: _Encoder, world: World, component: Compone
     channel = ledgers.channels.get(read_text(envelope, 1, 1, 1, 4))
     if channel is None:
         return encode((1, 404))
-    if read_text(envelope, 1, 1, 2, 1, 1) not in {*channel.members, *channel.block["orderer"]}:
+    if not channel.has_organization(read_text(envelope, 1, 1, 2, 1, 1)):
         return encode((1, 403))
     replication.synchronize(world, channel)
     node = digest(component.certificate or b"")

@@ -26,6 +26,7 @@ from bevel_tui.sandbox.ledgers.fabric import blocks, replication, unloaded_chann
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_endorsed
 from bevel_tui.sandbox.ledgers.fabric.config_messages import encode_config, encode_definitions
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
+from bevel_tui.sandbox.ledgers.fabric.submission import check_endpoints
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import add_block, describe_call, identify_node, make_creator
 from bevel_tui.sandbox.workloads.connections import ADDRESS, are_separated, can_connect
 from bevel_tui.sandbox.workloads.fake_probe_pod import InClusterFaults
@@ -239,6 +240,7 @@ def submit(world: World, component: Component, request: bytes) -> bytes:
         or not can_connect(component.site, orderers[leader].site)
     ):
         raise GrpcError(Status.UNAVAILABLE, "no orderers could successfully process transaction")
+    check_endpoints(channel, digest(component.certificate or b""), component.site, orderers)
     endorsers = [read_bytes(endorsement, 1) for endorsement in read_fields(read_bytes(action, 2)).get(2, ())]
     creator = make_creator(read_text(call.creator, 1), read_bytes(call.creator, 2))
     identities = [base64.b64encode(endorser).decode() for endorser in endorsers]

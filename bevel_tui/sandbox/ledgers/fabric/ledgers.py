@@ -21,7 +21,7 @@ from bevel_tui.sandbox.clock import timestamp
 
 #: The fields of a `SimulatedChannel` that its blocks determine.
 _LEDGER_STATE = (
-    *("members", "consenters", "removed_orderer_msps", "authorities", "authority_keys", "administrators"),
+    *("members", "consenters", "ordering", "authorities", "authority_keys", "administrators"),
     *("revocations", "partners", "policies", "sequence", "batch", "approvals", "committed", "initialized"),
     *("addresses", "is_in_maintenance"),
 )
@@ -101,8 +101,8 @@ class SimulatedChannel:
     block: dict[str, Any]
     members: dict[str, str] = field(init=False)
     consenters: dict[str, str] = field(init=False)
-    #: The MSPs that were orderer organizations in the genesis block but have since left.
-    removed_orderer_msps: set[str] = field(default_factory=set)
+    #: The Orderer group, in the same form as `members`.
+    ordering: dict[str, str] = field(init=False)
     #: SHA-256 hashes of the configured CA certificates by MSP. `administrators` has those of the admin certificates.
     authorities: dict[str, str] = field(init=False)
     #: SHA-256 hashes of the CAs' public keys, which do not change on renewal.
@@ -144,11 +144,21 @@ class SimulatedChannel:
     returned: set[str] = field(default_factory=set)
     #: Orderers that rejoined with empty volumes while there was no leader. A majority of them recreates the channel.
     emptied: set[str] = field(default_factory=set)
+    #: Removed consenters, which follow the channel for as long as they run.
+    evicted: set[str] = field(default_factory=set)
+    #: New consenters to which no other one has connected yet. They count towards the quorum, but cannot vote.
+    uncontacted: set[str] = field(default_factory=set)
+    #: The certificate of every orderer that has ever been a consenter, by address.
+    known_orderers: dict[str, str] = field(init=False)
+    #: The orderer endpoints that each peer's Gateway read when the peer started with this channel (see `submission`).
+    cached_endpoints: dict[str, list[str]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         self.genesis = hashlib.sha256(json.dumps(self.block, sort_keys=True).encode()).digest()
         known = self.block.get("organizations") or {}
         self.consenters = {f"{c['host']}:{c['port']}": c["certificate"] for c in self.block["consenters"]}
+        self.known_orderers = dict(self.consenters)
+        self.ordering = {name: known.get(name, {}).get("admin", "") for name in self.block["orderer"]}
         self.addresses = {}
         for consenter, address in zip(self.block["consenters"], self.consenters, strict=False):
             self.addresses.setdefault(f"Orderer/{consenter.get('msp')}/Endpoints", []).append(address)
@@ -171,6 +181,19 @@ class SimulatedChannel:
         """The hosts of all anchor peers."""
         lists = (addresses for key, addresses in self.addresses.items() if key.endswith("/AnchorPeers"))
         return {address.partition(":")[0] for addresses in lists for address in addresses}
+
+    @property
+    def endpoints(self) -> list[str]:
+        """The addresses at which clients and followers look for the orderers."""
+        return [one for key, addresses in self.addresses.items() if key.endswith("/Endpoints") for one in addresses]
+
+    def has_organization(self, msp: str) -> bool:
+        """Return whether either group has the MSP, which lets it read blocks."""
+        return msp in self.members or msp in self.ordering
+
+    def is_served_by(self, orderer: str) -> bool:
+        """Return whether an orderer delivers blocks and accepts transactions. A follower does neither."""
+        return orderer in self.orderers and orderer in self.consenters.values()
 
     @property
     def head(self) -> ChannelCopy:

@@ -15,6 +15,10 @@ from bevel_tui.sandbox.workloads.connections import are_separated
 from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
+#: [hyperledger/fabric: orderer/common/multichannel/metrics.go]
+_CONSENTER = 1
+_FOLLOWER = 2
+
 
 def render_metrics_page(world: World, component: Component) -> str | None:
     """Return the /metrics page, or None if the Prometheus provider is not enabled and Fabric would not serve it."""
@@ -83,10 +87,12 @@ def _generate_channel_metrics(
         yield f'gossip_membership_total_peers_known{{channel="{name}"}} {known_count}'
     for node in channel.outsiders.keys() & {peer, orderer}:
         yield f'ledger_blockchain_height{{channel="{name}"}} {channel.outsiders[str(node)]}'
-    if orderer in channel.orderers:
+    if orderer and orderer in channel.orderers | channel.evicted:
+        relation = _CONSENTER if channel.is_served_by(orderer) else _FOLLOWER
+        yield f'participation_consensus_relation{{channel="{name}"}} {relation}'
         record_raft_progress(world, channel)
         yield f'ledger_blockchain_height{{channel="{name}"}} {replication.read_copy(world, channel, orderer).height}'
-    if orderer in channel.orderers and orderer in channel.consenters.values():  # Followers do not run Raft.
+    if orderer and channel.is_served_by(orderer):  # Followers do not run Raft.
         consenters = blocks.find_quorum(world, channel, running, orderer)
         leader = None if replication.is_electing(world, channel, running) else channel.choose_leader(consenters)
         yield f'consensus_etcdraft_active_nodes{{channel="{name}"}} {len(consenters) if leader else 0}'

@@ -42,7 +42,7 @@ async def create(context: PodContext) -> None:
         except ContainerFailed as error:
             context.log(error.message)
     channel = context.world.ledger(Ledgers).channels.get(name)
-    members = [one for one in digests.values() if channel and (one in channel.orderers or one in channel.outsiders)]
+    members = [one for one in digests.values() if channel and _has_channel(channel, one)]
     asks_first = "ORDERERS" in context.env
     chain = None
     if asks_first and len(members) < len(digests):
@@ -84,7 +84,7 @@ def _join_channel(
     channel = ledgers.channels.get(name)
     if channel is None or channel.block != block or (not channel.orderers and _has_changed_consenters(channel)):
         channel = ledgers.channels[name] = _create_channel(ledgers, block, channel)
-    if orderer in channel.orderers or orderer in channel.outsiders:
+    if _has_channel(channel, orderer):
         context.log(f"Channel {name}, is already created for url: {url}")
         return
     context.log("Creating channel.....")
@@ -112,6 +112,10 @@ def _join_channel(
             node.crash(world, blocks.ORDERER_PORT, *_format_panic(channel))
     record_raft_progress(world, channel)
     replication.synchronize(world, channel)
+
+
+def _has_channel(channel: SimulatedChannel, orderer: str) -> bool:
+    return orderer in channel.orderers or orderer in channel.evicted or orderer in channel.outsiders
 
 
 def _has_changed_consenters(channel: SimulatedChannel) -> bool:

@@ -18,7 +18,7 @@ def update_channel(
     world: World, channel: SimulatedChannel, path: str, change: Callable[[SimulatedChannel], object]
 ) -> None:
     """Apply `change` in a configuration block. The organizations of the group that starts `path` sign it."""
-    signers = list(channel.block["orderer"] if path.startswith("Orderer") else channel.members)
+    signers = list(channel.ordering if path.startswith("Orderer") else channel.members)
     change(channel)
     transaction = {"type": CONFIG, "creator": make_creator(signers[0], b""), "signers": signers, "changed": [path]}
     add_block(world, channel, transaction)

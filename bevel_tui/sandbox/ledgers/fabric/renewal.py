@@ -122,7 +122,7 @@ async def _change_channel(context: PodContext, channel: SimulatedChannel | None,
     trust = context.files.get("/orderer/ca.crt", b"")
     orderer = context.env["ORDERERS"].split(" ")[0]
     orderer_digest = digest(await context.connect(orderer, trust, "Error: failed to create deliver client"))
-    if channel is None or orderer_digest not in channel.orderers or not channel.led:
+    if channel is None or not channel.is_served_by(orderer_digest) or not channel.led:
         return "failed Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader"
     if x509.load_pem_x509_certificate(signer).not_valid_after_utc < datetime.now(UTC):
         return "failed Error: the identity expired"

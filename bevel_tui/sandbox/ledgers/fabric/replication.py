@@ -58,7 +58,7 @@ async def synchronize_later(world: World) -> None:
 
 def synchronize(world: World, channel: SimulatedChannel, *, ends_election: bool = False) -> None:
     """Bring all running nodes up to date. Set `ends_election` before a write, which would wait for the leader."""
-    copies = [_get_copy(world, channel, node) for node in channel.orderers | channel.peers]
+    copies = [_get_copy(world, channel, node) for node in channel.orderers | channel.evicted | channel.peers]
     if all(copy.blocks == channel.blocks for copy in copies):
         channel.replaced -= channel.orderers
         return
@@ -117,8 +117,8 @@ def _replicate(world: World, channel: SimulatedChannel, orderers: Mapping[str, R
         leader = ranked[len(channel.consenters) // 2]  # The oldest copy that a majority would vote for.
         if copies[leader].blocks != channel.blocks:
             channel.continue_from(copies[leader])
-    for orderer in channel.orderers & orderers.keys() - channel.returned:
-        is_connected = orderer in copies or orderer not in channel.consenters.values()
+    for orderer in (channel.orderers | channel.evicted) & orderers.keys() - channel.returned:
+        is_connected = orderer in copies or _can_follow(world, channel, orderer, orderers)
         if is_connected and channel.head.contains(_get_copy(world, channel, orderer)):
             _set_copy(world, channel, orderer, channel.head)
             channel.replaced.discard(orderer)
@@ -126,6 +126,14 @@ def _replicate(world: World, channel: SimulatedChannel, orderers: Mapping[str, R
     for voter in copies:
         if is_outrun(world, channel, voter, copies):
             orderers[voter].crash(world, blocks.ORDERER_PORT, SNAPSHOT_PANIC)
+
+
+def _can_follow(world: World, channel: SimulatedChannel, orderer: str, orderers: Mapping[str, RunningNode]) -> bool:
+    """Return whether an orderer is a follower that reaches a consenter. Nobody has to reach the follower for that."""
+    if orderer in channel.consenters.values():
+        return False
+    reached = (orderers[orderer].reaches(world, address) for address in channel.endpoints)
+    return any(one in orderers and channel.is_served_by(one) for one in reached if one)
 
 
 def _deliver(world: World, channel: SimulatedChannel, orderers: Mapping[str, RunningNode]) -> None:

@@ -12,6 +12,7 @@ from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.ledgers.fabric import blocks, replication, unloaded_channels
 from bevel_tui.sandbox.ledgers.fabric.ledger_files import generate_files, load_copies
 from bevel_tui.sandbox.ledgers.fabric.ledgers import LedgerDisk, Ledgers, SimulatedChannel
+from bevel_tui.sandbox.ledgers.fabric.submission import cache_endpoints
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names, is_restored
 from bevel_tui.sandbox.workloads.service_backends import find_pod_component
@@ -29,6 +30,7 @@ async def start_peer(context: PodContext) -> None:
         ledgers.installed.pop(peer, None)
     unloaded_channels.load_channels(context, peer)
     for channel in ledgers.channels.values():
+        cache_endpoints(channel, ledgers.get_copies(peer).get(channel.name), peer)
         if panic := replication.find_peer_panic(world, channel, peer, blocks.RunningNode(context.site, context.pod)):
             raise context.fail(panic, 2)
     context.site.background_tasks.start(replication.synchronize_later(world))
@@ -113,6 +115,7 @@ def _replace_key(ledgers: Ledgers, old: str, new: str) -> None:
 def _forget_node(channel: SimulatedChannel, node: str) -> None:
     channel.peers.discard(node)
     channel.orderers.discard(node)
+    channel.evicted.discard(node)
     channel.outsiders.pop(node, None)
     for holders in channel.private.values():
         holders.discard(node)
