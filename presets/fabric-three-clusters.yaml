@@ -33,7 +33,6 @@ dns:
   mode: manual
 
 # Ordering needs two of the three orderers, and endorsement needs two of the three organizations.
-# An organization that has no orderers in the first deployment cannot get any later.
 organizations:
   - name: supplychain
     cluster: east
