@@ -68,7 +68,7 @@ class ClusterLedger(ClusterPods):
         """Return the nodes that use `probe` across all of the network's clusters, including other operators' nodes."""
         nodes: list[NodeAccess] = []
         for step in self._plan.steps:
-            if not isinstance(step, CheckStep):
+            if not isinstance(step, CheckStep) or step.is_gone:
                 continue
             endpoints = [endpoint for endpoint in step.endpoints if endpoint.probe == probe]
             if endpoints:

@@ -17,6 +17,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_missing_corrections
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.observed.key_evidence import KeyEvidence, collect_key_evidence, list_products
 from bevel_tui.plan.observed.stored_records import read_facts
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -54,7 +55,19 @@ def build_network_facts(
         plan = planner(network, recorded_state)
     except BevelError:
         return _describe_preset(network, document)
-    return describe_network(network, document, plan, recorded_state)
+    facts = describe_network(network, document, plan, recorded_state)
+    return _mark_unproven(facts, plan, collect_key_evidence(founding or {}, planner))
+
+
+def _mark_unproven(facts: NetworkFacts, plan: Plan, evidence: KeyEvidence) -> NetworkFacts:
+    """Return the facts with the objects of each step that are not known to have existed."""
+    unproven = {}
+    for step in plan.steps:
+        is_release = isinstance(step, ReleaseStep)
+        products = (one for one in list_products(step) if not evidence.has_existed(step, one, is_installed=is_release))
+        unproven[step.id] = tuple(_make_key(product.ref) for product in products)
+    steps = (replace(step, unproven=unproven[step.id]) if unproven[step.id] else step for step in facts.steps)
+    return replace(facts, steps=tuple(steps))
 
 
 def _describe_preset(network: Network, document: str) -> NetworkFacts:

@@ -257,6 +257,8 @@ class SnapshotStep:
     corrections: tuple[tuple[str, int, bool], ...] = ()
     #: the step's Secrets that a deployment replaces without consent if they are lost
     reissues: tuple[str, ...] = ()
+    #: the step's objects that only an unfinished deployment plans, so they may never have existed
+    unproven: tuple[str, ...] = ()
 
 
 @with_config(_STRICT)

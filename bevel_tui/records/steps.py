@@ -217,6 +217,8 @@ class Step:
     organization: str | None = None
     #: False if another operator runs this step with their own credentials
     managed: bool = True
+    #: True for a step of the last deployment whose cluster no longer exists (``--forget-cluster``). Nobody runs it
+    is_gone: bool = False
     #: finer-grained conditions for some of `needs`, and for steps that do not have to finish first
     waits: tuple[StepNeed, ...] = ()
 

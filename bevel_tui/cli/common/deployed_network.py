@@ -171,10 +171,12 @@ def require_complete_records(deployed: DeployedNetwork, kubeconfig: str | None, 
     network = deployed.network
     found = deployed.found
     if not has_operator and found.has_several_operators():
+        flags = " ".join(f"--as {organization.name}" for organization in network.organizations)
         raise BevelError(
             Code.USAGE,
             f"The clusters of network {network.name} were deployed for different organizations.",
-            remedy="Specify your organization with --as ORG.",
+            remedy="Specify your organization with --as ORG. If you run all of them, record that once: "
+            f"bevel-tui deploy {network.name} --set-owner {flags}",
         )
     if found.state != "unrecorded":
         return

@@ -130,9 +130,22 @@ def _store_values(ctx: click.Context, parameter: click.Parameter, values: tuple[
 
 
 _stored_option = partial(click.option, multiple=True, expose_value=False, callback=_store_values)
+
+
+def _choose_single_preset(_ctx: click.Context, _parameter: click.Parameter, presets: tuple[str, ...]) -> str | None:
+    if len(set(presets)) > 1:
+        raise click.UsageError(
+            "--preset can only be given once, because presets are not merged. For several environments, use "
+            "--context and --domain (see docs/environments.md)."
+        )
+    return presets[0] if presets else None
+
+
 only_preset = click.option(
     "--preset",
     metavar="FILE",
+    multiple=True,
+    callback=_choose_single_preset,
     shell_complete=complete_preset,
     help="Preset file, or the name of a shipped preset or of a deployed network.",
 )
@@ -142,7 +155,7 @@ preset = options(
         "--as",
         _OWN,
         metavar="ORG",
-        help="An organization that you operate. Repeatable. Default: the organizations that the preset marks as managed.",
+        help="An organization to act for. Repeatable. Default: the organizations that the preset marks as managed.",
     ),
     _stored_option(
         "--context",
@@ -209,6 +222,11 @@ forget = click.option(
         "A cluster that no longer exists and has been removed from the preset. bevel-tui does not connect to it. Repeatable."
     ),
 )
+set_owner = click.option(
+    "--set-owner",
+    is_flag=True,
+    help="Record that you operate exactly the selected organizations (see --as), to take some over or hand them over.",
+)
 corrections = click.option(
     "--corrections", is_flag=True, help="Also apply this version's fixes (corrections) to a running network."
 )
@@ -273,6 +291,7 @@ deployment = options(
     timeout,
     allow,
     forget,
+    set_owner,
     corrections,
     yes,
     output(
@@ -473,14 +492,14 @@ def _choose_organizations(deployed: DeployedNetwork, chosen: set[str]) -> Networ
     organizations publish. For a deployment, the organizations of this operator that were not selected therefore stay
     managed, and the run just leaves them unchanged (see `get_left_alone`).
     """
-    from bevel_tui.cli.common.deployed_network import list_managed_organizations
-    from bevel_tui.network.ownership import managed_organizations, seen_by
+    from bevel_tui.network.ownership import seen_by
+    from bevel_tui.plan.observed.operators import read_operators, select_own_names
 
     ctx = click.get_current_context()
     network = seen_by(deployed.network, chosen)
-    operated = list_managed_organizations(deployed.found).intersection(managed_organizations(deployed.network))
+    operated = select_own_names(network, read_operators(network.name, (site.history for site in deployed.found.sites)))
     is_deployment = ctx.info_name in ("deploy", "close") or ctx.params.get("diff") or ctx.params.get("exit_code")
-    if not is_deployment or not chosen or not chosen < operated:
+    if not is_deployment or not chosen or ctx.params.get("set_owner"):
         return network
     ctx.meta[_LEFT_ALONE] = tuple(sorted(operated - chosen))
     return seen_by(deployed.network, operated)

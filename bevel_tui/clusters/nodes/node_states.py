@@ -127,14 +127,15 @@ class NodeReader:
         clusters = await gather_all(self._read_cluster(name, nodes) for name in self.clusters)
         snapshot = Snapshot(time.time(), tuple(filter(None, clusters)), (facts,))
         states = [state for state in list_node_states(snapshot, facts, shape) if state.node in nodes]
-        unseen = [state.node for state in states if state.state == "unseen"]
+        gone = [state.node for state in states if self.is_gone(state.node)]
+        unseen = [state.node for state in states if state.state == "unseen" and state.node not in gone]
         clients = {name: access.client for name, access in self.clusters.items()}
         answers = await sample_nodes([state for state in states if state.pod], facts, clients, self._answers)
         self._answers = answers
         probes = dict(zip(unseen, await gather_all(map(self._ask, unseen)), strict=True))
         passed = tuple(result for results in probes.values() for result in results if result.status == "ok")
         snapshot = replace(snapshot, answers=answers.answers, ledgers=answers.figures, checks=passed)
-        testimony: dict[LedgerNode, Participation] = {}
+        testimony = {node: Participation("no", "down", f"the cluster of {node} is gone") for node in gone}
         for node, results in probes.items():
             testimony |= _interpret_probes(node, results)
         ready = [one for one in list_node_states(snapshot, facts, shape) if one.node in nodes and one.state == "ready"]
@@ -177,6 +178,10 @@ class NodeReader:
             return not await has_started(own, pod)
         except ApiError:
             return True
+
+    def is_gone(self, node: LedgerNode) -> bool:
+        """Return whether the user has declared the node's cluster lost. Its hostnames may now lead to other nodes."""
+        return node.id in self.steps and self.steps[node.id].is_gone
 
     def can_query(self, node: LedgerNode) -> bool:
         """Return whether there is any way to learn about a node whose pods cannot be read."""
@@ -241,7 +246,7 @@ class NodeReader:
         from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
         from bevel_tui.reachability.checks import check_cluster
 
-        endpoints = self._list_endpoints(node) if node.id in self.steps else []
+        endpoints = self._list_endpoints(node) if node.id in self.steps and not self.is_gone(node) else []
         if not endpoints:
             return []
         near = self.clusters.get(node.cluster) or next(iter(self.clusters.values()))

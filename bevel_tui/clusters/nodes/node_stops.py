@@ -159,16 +159,12 @@ class NodeStops:
         return node if node is not None and stop_rule.is_stoppable(node) else None
 
     async def list_down(self, nodes: Sequence[LedgerNode]) -> set[LedgerNode]:
-        """Return the nodes that are down.
-
-        Nodes without a release are skipped. These are in clusters that were dropped with `forget_clusters`.
-        """
-        installed = [node for node in nodes if node.id in self._reader.steps]
-        if not installed:
+        """Return the nodes that are down or gone."""
+        if not nodes:
             return set()
-        service = Service("access", "", NodeQuorum(1, tuple(installed)))
-        states = select_states(await self._reader.judge_nodes(installed, [service]), service)
-        return {node for node in installed if states[node] == "down"}
+        service = Service("access", "", NodeQuorum(1, tuple(nodes)))
+        states = select_states(await self._reader.judge_nodes(nodes, [service]), service)
+        return {node for node in nodes if states[node] == "down"}
 
     async def plan_lanes(
         self, nodes: Sequence[LedgerNode], *, unjoined_first: bool = True
@@ -444,9 +440,15 @@ class NodeStops:
             check_stop()
 
     def _make_error(self, node: LedgerNode, objection: QuorumShortfall) -> StopRefusedError:
-        missing, state = next(iter(objection.missing.items()))
+        # a node that can come back is the better advice
+        missing, state = min(objection.missing.items(), key=lambda item: self._reader.is_gone(item[0]))
         access = self._reader.clusters.get(missing.cluster)
-        if state not in {"down", "unknown"}:
+        if self._reader.is_gone(missing):
+            advice = (
+                f"The ledger still counts {missing}, whose cluster is gone. Undo the changes that restart {node}, so that "
+                f"this deployment only removes {missing.organization}. Make them in a later deployment."
+            )
+        elif state not in {"down", "unknown"}:
             advice = f"Find out why {missing} is not taking part: bevel-tui diagnose {self._reader.network.name}"
         elif missing.managed and access is not None:
             advice = (

@@ -332,7 +332,9 @@ def _has_deployed_release(cluster: ClusterSnapshot, namespace: str | None) -> bo
 def _list_deleted_objects(cluster: ClusterSnapshot, step: SnapshotStep) -> list[ClusterItem]:
     """Return a step's missing objects, except for Jobs, which may be deleted once they finish."""
     return [
-        item for item in list_missing(cluster, step.renders) if item.kind != "Job" and cluster.covers(item.namespace)
+        item
+        for item in list_missing(cluster, step.renders)
+        if item.kind != "Job" and cluster.covers(item.namespace) and item.key not in step.unproven
     ]
 
 
@@ -364,7 +366,7 @@ def report_jobs_without_result(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """
     reported: set[tuple[str, ClusterItem]] = set()  # several releases may create the same object
     for network, cluster, step in list_observed_steps(snapshot):
-        missing = list_missing(cluster, step.produces)
+        missing = [item for item in list_missing(cluster, step.produces) if item.key not in step.unproven]
         if not missing or not find_deployed(cluster, step):
             continue
         has_keys = step.organization in find_organizations_with_keys(snapshot, network.name)

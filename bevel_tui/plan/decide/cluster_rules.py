@@ -7,6 +7,7 @@ clusters therefore runs these checks first.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
 
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.decide.lost_keys import has_keys
@@ -181,6 +182,14 @@ def exclude_clusters(steps: Iterable[Step], clusters: Collection[str]) -> tuple[
     return tuple(step for step in steps if cluster_of(step) not in clusters)
 
 
+def mark_gone(steps: Iterable[Step], clusters: Collection[str]) -> tuple[Step, ...]:
+    """Return all the steps, with those in the given clusters marked as gone.
+
+    They are kept because the ledger still lists their nodes, so rules must be able to look them up.
+    """
+    return tuple(replace(step, managed=False, is_gone=True) if cluster_of(step) in clusters else step for step in steps)
+
+
 def refuse_forgotten_clusters(network: Network, forgotten: Collection[str]) -> None:
     """Raise BevelError if the preset still uses a cluster that was passed to ``--forget-cluster``."""
     used = [cluster.name for cluster in network.clusters if cluster.name in forgotten]
@@ -188,5 +197,6 @@ def refuse_forgotten_clusters(network: Network, forgotten: Collection[str]) -> N
         raise BevelError(
             Code.USAGE,
             f"The preset still uses cluster {', '.join(used)}, which you passed to --forget-cluster.",
-            remedy="Remove the cluster and its organizations from the preset, then run the same command again.",
+            remedy="Remove the cluster and its organizations from the preset, and give any new cluster another `name`. "
+            "Then run the same command again.",
         )

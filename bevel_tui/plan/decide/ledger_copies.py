@@ -142,7 +142,7 @@ def _find_ledger_steps(proposal: Proposal, facts: PermanentFacts) -> dict[Ledger
     for step in select_releases(proposal.former_steps):
         owner = step.organization or ""
         role = roles.get((owner, step.release))
-        if role and (find_consensus_container(step.chart) or find_endorser(step.chart)):
+        if role and not step.is_gone and (find_consensus_container(step.chart) or find_endorser(step.chart)):
             is_own = proposal.running.is_own(step)
             steps[LedgerNode(owner, step.cluster, str(step.namespace), step.release, role, is_own)] = step
     return steps

@@ -19,6 +19,8 @@ from bevel_tui.plan.decide import single_losses
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.reissued_certificates import describe_reissue
 from bevel_tui.plan.observed import cluster_identities, fingerprints, stored_records
+from bevel_tui.plan.observed.installed_values import has_values
+from bevel_tui.plan.observed.key_evidence import collect_key_evidence
 from bevel_tui.plan.observed.mounted_objects import find_mounted, read_secret_data
 from bevel_tui.plan.observed.observed_state import (
     Forbidden,
@@ -28,7 +30,7 @@ from bevel_tui.plan.observed.observed_state import (
     collect_each,
     select_each,
 )
-from bevel_tui.plan.observed.questions import BundleReports, ImportedBundles
+from bevel_tui.plan.observed.questions import BundleReports, ImportedBundles, ReleaseValues
 from bevel_tui.plan.observed.recorded_state_loader import has_genesis, list_newest_revisions
 from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.plan.step_queries import (
@@ -543,8 +545,7 @@ def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Se
     A deployment cannot bring such a Secret back. If the node's release is installed, its Jobs have completed and will
     not run again. If it is not installed, they would generate a different key.
 
-    A release that is not installed only counts as having had keys if the last deployment finished or a fingerprint
-    lists those keys.
+    Only a key that has existed can be missing (see `key_evidence`).
     """
     running = proposal.running
     namespace = proposal.namespace_of(organization)
@@ -570,9 +571,24 @@ def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Se
             secrets = _select_expected_secrets(secrets, revisions, known_secrets)
         missing = [secret for secret in secrets if is_missing(secret.ref.name)]
         if missing and not (is_installed and has_unfinished_jobs(running, step)):
-            for secret in missing:
+            for secret in _select_existed(proposal, step, missing, revisions):
                 missing_keys.setdefault(secret.ref.name, _MissingKey(secret, step.release, is_installed))
     return list(missing_keys.values())
+
+
+def _select_existed(
+    proposal: Proposal, step: ReleaseStep, secrets: Sequence[Produced], revisions: Sequence[Record]
+) -> Sequence[Produced]:
+    """Return the Secrets that the records list, or that the installed revision of their release has created."""
+    running = proposal.running
+    founding = stored_records.select_founding(running.records.values())
+    evidence = collect_key_evidence(founding, proposal.command.planner)
+    is_installed = _is_deployed(revisions)
+    existed = [secret for secret in secrets if evidence.has_existed(step, secret, is_installed=is_installed)]
+    if len(existed) == len(secrets) or not is_installed:
+        return existed
+    values = running.answer(ReleaseValues(step.cluster, str(step.namespace), revisions[-1].secret))
+    return secrets if has_values(values, step.values) else existed
 
 
 def _list_node_secrets(step: ReleaseStep, steps: Iterable[Step], *, with_public: bool) -> list[Produced]:

@@ -75,6 +75,17 @@ def merge_values(under: Mapping[str, object], over: Mapping[str, object]) -> dic
     return merged
 
 
+def has_values(installed: object, planned: object) -> bool:
+    """Return whether installed values contain all the planned ones. A placeholder matches any value."""
+    if isinstance(planned, Mapping):
+        parts = installed if isinstance(installed, Mapping) else {}
+        return all(has_values(parts.get(key), value) for key, value in planned.items())
+    if isinstance(planned, list | tuple):
+        items = installed if isinstance(installed, list | tuple) else ()
+        return len(items) == len(planned) and all(map(has_values, items, planned))
+    return installed == planned or not isinstance(planned, str | int | float)
+
+
 def nest_value(path: str, leaf: object) -> dict[str, object]:
     """Return a value tree that only contains `leaf` at a dotted path. Escape a dot within a key with a backslash."""
     first, *inner = (key.replace("\\.", ".") for key in re.split(r"(?<!\\)\.", path))

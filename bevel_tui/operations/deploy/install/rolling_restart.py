@@ -39,6 +39,7 @@ async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
         return needs
     steps = (*ctx.proposal.former_steps, *ctx.plan.steps)
     stops = NodeStops(ctx.network, steps, ctx.clusters)
+    leaving += _list_gone_nodes(ctx.proposal)
     (lanes, down), gone = await gather_or_stop(stops.plan_lanes(stoppable), stops.list_down(leaving))
     for lane in lanes:
         if any(node in changing for node in lane):
@@ -131,10 +132,19 @@ def _list_guarded_services(
 def _list_leaving_nodes(proposal: Proposal) -> list[LedgerNode]:
     """Return the nodes that will be removed after all other steps have finished."""
     late_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.late if step.managed}
+    return _select_former_nodes(proposal, late_ids - {step.id for step in proposal.former_steps if step.is_gone})
+
+
+def _list_gone_nodes(proposal: Proposal) -> list[LedgerNode]:
+    """Return the nodes of forgotten clusters. There is nothing to remove, but the ledger may still count them."""
+    return _select_former_nodes(proposal, {step.id for step in proposal.former_steps if step.is_gone})
+
+
+def _select_former_nodes(proposal: Proposal, step_ids: Collection[str]) -> list[LedgerNode]:
     former_state = proposal.former_state
-    if not late_ids or former_state is None:
+    if not step_ids or former_state is None:
         return []
-    return [node for node in list_ledger_nodes(former_state.applied) if node.id in late_ids and is_stoppable(node)]
+    return [node for node in list_ledger_nodes(former_state.applied) if node.id in step_ids and is_stoppable(node)]
 
 
 def _remove_needs(needs: Needs, step_ids: Collection[str], installed_ids: Collection[str]) -> Needs:

@@ -66,12 +66,13 @@ def find_outdated_records(
 def are_facts_outdated(proposal: Proposal, outdated: dict[str, list[MutableObject]]) -> bool:
     """Return whether any of the `outdated` records affects later decisions and so must be written now.
 
-    An inventory that differs only in its version or settings can wait until the next change.
+    An inventory that differs only in its version or settings can wait until the next change, unless it sets the owner.
     """
     has_founding = any(
         inventory.NETWORK_KEY not in record["data"] for records in outdated.values() for record in records
     )
-    return has_founding or not all(stored.inventory for stored in proposal.running.records.values())
+    has_inventories = all(stored.inventory for stored in proposal.running.records.values())
+    return has_founding or not has_inventories or proposal.command.sets_owner
 
 
 def _make_inventory(proposal: Proposal, cluster: str, pending_mark: str | None = None) -> MutableObject:
@@ -82,9 +83,8 @@ def _make_inventory(proposal: Proposal, cluster: str, pending_mark: str | None =
     )
     document["data"] |= cluster_identities.format_homes(_list_homes(proposal))
     stored = operators.read_operators(proposal.running.network, proposal.running.records.values())
-    document["data"] |= operators.format_operators(
-        proposal.network, cluster, operators.predict_operators(proposal.network, stored)
-    )
+    predicted = operators.predict_operators(proposal.network, stored, sets_owner=proposal.command.sets_owner)
+    document["data"] |= operators.format_operators(proposal.network, cluster, predicted)
     return document
 
 
