@@ -29,8 +29,9 @@ from bevel_tui.platforms.fabric.channel_members import (
 )
 from bevel_tui.platforms.fabric.configuration.outside_changes import OutsideChanges, find_outside_changes
 from bevel_tui.platforms.fabric.definitions import committed
-from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, State
+from bevel_tui.platforms.fabric.definitions.committed import Definitions, State
 from bevel_tui.platforms.fabric.definitions.policies import DEFAULT_POLICIES
+from bevel_tui.platforms.fabric.definitions.settling import settle_definitions
 from bevel_tui.platforms.fabric.names import (
     channels,
     find_msp_id,
@@ -157,7 +158,7 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
         {**wanted, **facts.participants},
         {**dict.fromkeys(wanted, list_orderers(network)), **facts.consenters},
         tuple(planner.updates),
-        committed.plan_definitions(facts.definitions, network, outside_changes.sequences),
+        committed.plan_definitions(facts.definitions, network, outside_changes.sequences, recorded_state.absent),
         {**facts.new_channels, **new_channels},
         used_numbers,
         msp_ids=msp_ids,
@@ -287,7 +288,13 @@ def settle(recorded_state: PermanentFacts, releases: Releases) -> ChannelHistory
     settled = replace(
         ledger,
         updates=tuple(kept for update in ledger.updates for kept in _settle_update(recorded_state, releases, update)),
-        definitions=_settle_definitions(recorded_state, releases, ledger.definitions),
+        definitions=settle_definitions(
+            recorded_state.applied,
+            releases,
+            ledger.definitions,
+            ledger.msp_ids,
+            is_presumed=get_channel_history(recorded_state).is_presumed,
+        ),
     )
     return _settle_channels(recorded_state, releases, settled)
 
@@ -350,32 +357,6 @@ def _concerns_other_operators(recorded_state: PermanentFacts, update: Update) ->
     return any(organization.name in parties and not organization.managed for organization in organizations)
 
 
-def _settle_definitions(
-    recorded_state: PermanentFacts, releases: Releases, definitions: Definitions
-) -> dict[str, Definition]:
-    jobs = {
-        (release.chart, f"{release.chaincode}/{release.channel}"): _find_release(
-            recorded_state, releases, organization, release.name
-        )
-        for organization in recorded_state.applied.organizations
-        for release in releases_by_role(recorded_state.applied, organization).get("chaincode", ())
-    }
-    settled: dict[str, Definition] = {}
-    for place, tried in definitions.items():
-        commit = jobs.get(("fabric-chaincode-commit", place))
-        init_call = jobs.get(("fabric-chaincode-invoke", place))
-        if tried.state == "done" or (get_channel_history(recorded_state).is_presumed and commit is None):
-            settled[place] = replace(tried, state="done")
-        elif definition := committed.settle_definition(
-            tried, commit or _UNSEEN, get_channel_history(recorded_state).msp_ids
-        ):
-            settled[place] = definition
-        # a completed invoke release may belong to an earlier definition
-        if place in settled and init_call and (init_call.progress != "done" or tried.state != "done"):
-            settled[place] = replace(settled[place], init=())
-    return settled
-
-
 def _settle_channels(recorded_state: PermanentFacts, releases: Releases, ledger: ChannelHistory) -> ChannelHistory:
     """Drop new channels that never got a genesis block.
 
@@ -410,7 +391,7 @@ def _read_creation_progress(recorded_state: PermanentFacts, releases: Releases, 
 def grew(recorded_state: PermanentFacts) -> bool:
     """Return whether member organizations need this history, because the preset no longer describes the network fully."""
     ledger = get_channel_history(recorded_state)
-    return bool(ledger.updates) or any(definition.first != 1 for definition in ledger.definitions.values())
+    return bool(ledger.updates) or committed.has_history(ledger.definitions)
 
 
 def to_data(ledger: ChannelHistory) -> dict[str, str]:
@@ -418,7 +399,7 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
 
     Older versions of bevel-tui also read these entries from bundles, except for ``facts.json``.
     """
-    sequences = {place: (one.first, one.sequence) for place, one in ledger.definitions.items() if one.sequence > 1}
+    sequences = committed.dump_sequences(ledger.definitions)
     shared = sorted(_list_shared_definitions(ledger.updates))
     partners = dict(_list_partner_updates(ledger.updates))
     facts = {
@@ -491,7 +472,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
             participants,
             consenters,
             tuple(_restore_replaced_join(_load_update(entry, {})) for entry in entries),
-            {place: Definition(last, first) for place, (first, last) in sequences.items()},
+            committed.load_sequences(sequences),
             dict.fromkeys(participants, "planned"),
             is_presumed=True,
         )

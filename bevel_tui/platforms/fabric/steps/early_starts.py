@@ -115,7 +115,8 @@ def _find_transaction_condition(step: ReleaseStep, earlier: ReleaseStep, passed_
 
 def _find_server_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
     """Let a new chaincode's server start alongside its approval. A new version still waits, as its approval is an upgrade."""
-    return StepNeed(earlier.id, "begun") if earlier.chart == "fabric-chaincode-approve" else passed_on
+    is_own_approval = earlier.chart == "fabric-chaincode-approve" and earlier.organization == step.organization
+    return StepNeed(earlier.id, "begun") if is_own_approval else passed_on
 
 
 _RULES: dict[str, Rule] = {

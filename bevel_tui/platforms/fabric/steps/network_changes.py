@@ -19,7 +19,6 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.fabric.channel_members import list_orderers, owner_of
 from bevel_tui.platforms.fabric.history import get_channel_history
 from bevel_tui.platforms.fabric.names import channels, fabric_roles
-from bevel_tui.platforms.fabric.patch_names import LEDGER_SEQUENCE
 from bevel_tui.platforms.fabric.steps import channel_updates, planner
 from bevel_tui.platforms.fabric.steps.orderer_joins import require_latest_block
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, revise_step
@@ -32,7 +31,7 @@ _GENESIS_OUTPUT = r"{0}-(genesis|channeltx|[a-z0-9]+-anchortx)"
 
 def steps(network: Network, recorded_state: PermanentFacts, ports: PortMap) -> list[Step]:
     """Return all steps for a network with the given history, except those for the gateways."""
-    planned = list(planner.plan_without_updates(network, get_channel_history(recorded_state).restored))
+    planned = list(planner.plan_without_updates(network, get_channel_history(recorded_state), recorded_state.absent))
     genesis = next(step for step in planned if isinstance(step, ReleaseStep) and step.chart == "fabric-genesis")
     founding_channels = {channel.name for channel in channels(recorded_state.founding)}
     later = [channel.name for channel in channels(network) if channel.name not in founding_channels]
@@ -63,7 +62,7 @@ def _adapt_step(
         genesis_id = release_id(genesis.cluster, str(genesis.namespace), f"genesis-{channel}")
         return replace(step, needs=tuple(genesis_id if need == genesis.id else need for need in step.needs))
     if isinstance(step, ReleaseStep):
-        return _adapt_late_definition(_adapt_late_peer(step, network, recorded_state), recorded_state)
+        return _adapt_late_peer(step, network, recorded_state)
     return step
 
 
@@ -199,24 +198,6 @@ def _adapt_late_peer(step: ReleaseStep, network: Network, recorded_state: Perman
     if had_cli and fabric_roles(find_organization(network, joined.name)).cli:
         return revise_step(step, {"peer": {"cliEnabled": True}})
     return step
-
-
-def _adapt_late_definition(step: ReleaseStep, recorded_state: PermanentFacts) -> ReleaseStep:
-    """Give an approval or commit its channel's sequence number.
-
-    That is lower if the channel got the chaincode later than the others, and higher after manual commits.
-    """
-    if step.chart not in ("fabric-chaincode-approve", "fabric-chaincode-commit"):
-        return step
-    chaincode = step.values["chaincode"]
-    definition = get_channel_history(recorded_state).definitions.get(
-        f"{chaincode['name']}/{step.values['channel']['name']}"
-    )
-    if definition is None or definition.first == 1:
-        return step
-    # the script would reuse the ledger's number, because the version is the same
-    step = replace(step, patches=tuple(patch for patch in step.patches if patch != LEDGER_SEQUENCE))
-    return revise_step(step, {"chaincode": {"sequence": chaincode["sequence"] - definition.first + 1}})
 
 
 def _parse_peer_index(peer: str) -> int:

@@ -14,7 +14,7 @@ from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric import expected, monitoring
 from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS
-from bevel_tui.platforms.fabric.history import after
+from bevel_tui.platforms.fabric.history import ChannelHistory, after
 from bevel_tui.platforms.fabric.names import list_partners
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
 from bevel_tui.platforms.fabric.steps.channel_updates import (
@@ -44,18 +44,19 @@ def steps(network: Network, ports: Mapping[tuple[str, str, str], int] | None = N
 
     `ports` is unused, because the gateways route all connections by hostname.
     """
-    planned = plan_without_updates(network, {})
+    planned = plan_without_updates(network, ChannelHistory(), frozenset())
     if not list_partners(network):
         return planned
     history = after(PermanentFacts(network, network), network)
     return tuple(add_update_steps(network, PermanentFacts(network, network, ledger=history), planned))
 
 
-def plan_without_updates(network: Network, restored: Mapping[str, int]) -> tuple[Step, ...]:
+def plan_without_updates(network: Network, history: ChannelHistory, absent: frozenset[str]) -> tuple[Step, ...]:
     """Return the steps of a new network, except for the channel updates that admit its external organizations.
 
-    `restored` is that of the `ChannelHistory`.
+    `absent` are the organizations that are absent from the run.
     """
+    restored = history.restored
     organizations = Organizations(network)
     planned = [step for organization in network.organizations for step in organizations.steps(organization)]
     channel_steps = ChannelPlanner(network).steps()
@@ -66,6 +67,6 @@ def plan_without_updates(network: Network, restored: Mapping[str, int]) -> tuple
         *planned,
         *channel_steps,
         *updates,
-        *wait_for_restorations(Chaincodes(network).steps(), updates, restored),
+        *wait_for_restorations(Chaincodes(network, history.definitions, absent).steps(), updates, restored),
         *monitoring.plan_steps(network, planned),
     )
