@@ -74,6 +74,8 @@ def command(
       bevel-tui connect --msp carrier
       bevel-tui connect -o json
     """
+    from bevel_tui.views.address_access import describe_access
+
     preset = options.require_preset(preset)
     if (identity is not None or msps) and (offline or options.chosen_format()):
         option = "--msp" if msps else "--identity"
@@ -95,10 +97,14 @@ def command(
     names, missing = asyncio.run(
         write_files(network, output, kubeconfig, offline=offline, identity=identity, msps=msps, force=force)
     )
-    addresses = list_main_addresses(api.endpoints(network))
+    endpoints = api.endpoints(network)
+    addresses = list_main_addresses(endpoints)
     if addresses:
         print_text(f"Applications connect to network {network.name} at:")
         click.echo("".join(f"  {line}\n" for line in addresses))
+    access = describe_access(endpoint for endpoint in endpoints if endpoint.is_main)
+    if access:
+        print_text(access)
     for reason in missing:
         print_text(f"skipped: {reason}", err=True)
     print_text(f"Wrote to {output}: {', '.join(names)}")
@@ -110,12 +116,18 @@ def command(
 
 
 def _print_addresses(network: Network, form: str) -> None:
-    endpoints = [endpoint.model_dump(mode="json") for endpoint in api.endpoints(network)]
+    from bevel_tui.views.address_access import describe_access
+
+    endpoints = api.endpoints(network)
     if form == "json":
-        click.echo(json.dumps(endpoints, indent=2, ensure_ascii=False))
+        documents = [endpoint.model_dump(mode="json") for endpoint in endpoints]
+        click.echo(json.dumps(documents, indent=2, ensure_ascii=False))
         return
     for endpoint in endpoints:
-        click.echo(f"{endpoint['url']}{'' if endpoint['exposed'] else '  (inside the cluster only)'}")
+        click.echo(f"{endpoint.url}{'' if endpoint.exposed else '  (inside the cluster only)'}")
+    access = describe_access(endpoints)
+    if access:
+        print_text(access, err=True)
 
 
 async def write_files(

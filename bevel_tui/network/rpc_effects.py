@@ -16,7 +16,7 @@ from bevel_tui.records.network import Network
 
 #: `exposure.rpc` value -> who can use JSON-RPC, ordered from strictest to most open
 _CLIENTS = {
-    "none": "only pods in the clusters",
+    "none": "only pods in the network's namespaces and in `pods.client_namespaces`",
     "token": "only clients with the token",
     "public": "anyone who can reach a gateway",
 }

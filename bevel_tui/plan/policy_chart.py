@@ -7,7 +7,7 @@ overlap, because Kubernetes cannot evict a pod that matches more than one budget
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.plan.node_failure import SERVER_LABEL
@@ -21,8 +21,9 @@ from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.common.step_ids import namespace_id
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.corrections import Correction, mark_correction
+from bevel_tui.records.events import ALL_NAMESPACES
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import NAMESPACE_LABEL, Object
+from bevel_tui.records.objects import NAMESPACE_LABEL, JsonView, Object
 from bevel_tui.records.pod_behaviour import describe_pods
 from bevel_tui.records.pods import ServiceMesh
 from bevel_tui.records.steps import AddressStep, Endpoint, ReleaseStep, Step
@@ -167,6 +168,28 @@ def _build_client_rule(
     if gateway_namespace:
         namespaces.add(gateway_namespace)
     return {"from": [_select_namespaces(sorted(namespaces))], "ports": ports}
+
+
+def list_admitted_namespaces(steps: Iterable[Step], endpoint: Endpoint) -> tuple[str, ...]:
+    """Return the namespaces that the planned NetworkPolicy lets connect to an address inside a cluster.
+
+    The result is empty for an address behind a gateway, and for an adopted organization, whose policies are not ours.
+    """
+    releases = select_releases(steps, endpoint.organization)
+    if endpoint.exposed or any(step.decided is not None for step in releases):
+        return ()
+    policy = next((step for step in releases if step.chart == NAME and "ingress" in step.values), None)
+    if policy is None:
+        return (ALL_NAMESPACES,)
+    namespaces = {str(policy.namespace)}
+    port = {"port": _read_port(endpoint), "protocol": "TCP"}
+    for rule in map(JsonView, policy.values["ingress"]):
+        for source in rule.parts("from") if port in rule.get("ports", ()) else ():
+            expressions = source.parts("namespaceSelector", "matchExpressions")
+            if not expressions:
+                return (ALL_NAMESPACES,)
+            namespaces.update(expressions[0].texts("values"))
+    return tuple(sorted(namespaces))
 
 
 def build_gateway_rule(network: Network, gateway: AddressStep, endpoints: Sequence[Endpoint]) -> Object:

@@ -380,6 +380,10 @@ class RollbackStarted(Event):
     steps: tuple[PlannedStep, ...] = ()
 
 
+#: the entry in `EndpointSummary.admitted_namespaces` that stands for every namespace
+ALL_NAMESPACES = "*"
+
+
 class EndpointSummary(BaseModel):
     """An endpoint of the network."""
 
@@ -394,6 +398,8 @@ class EndpointSummary(BaseModel):
     needs_token: bool = False
     #: whether applications should try this endpoint first; true for one endpoint per organization
     is_main: bool = False
+    #: for an address inside a cluster, the namespaces whose pods may connect (`*` for all); empty if unknown
+    admitted_namespaces: tuple[str, ...] = ()
 
 
 class RunFinished(Event):

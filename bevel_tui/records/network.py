@@ -415,7 +415,7 @@ class Exposure(Model):
         "public",
         description=(
             "Besu and GoQuorum: who can use JSON-RPC through the gateways to read and send transactions. `public`: anyone, without TLS. "
-            "`token`: clients with a token, over TLS. `none`: no external clients, only pods in the clusters."
+            "`token`: clients with a token, over TLS. `none`: only pods in the network's namespaces and in `pods.client_namespaces`."
         ),
     )
     rpc_token: SecretRef | None = Field(

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from urllib.parse import urlsplit
 
 from bevel_tui.records.events import EndpointSummary
+from bevel_tui.views.address_access import describe_access
 from bevel_tui.views.next_steps import NextStep
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
@@ -123,7 +124,8 @@ def draw_endpoints(
             lines += wrap(canvas, (f"  {name.ljust(width)}  ", "dim"), address, inside, hang=4)
             if endpoint.exposed and endpoint is group[0]:
                 lines += _draw_call(endpoint, call(endpoint, platform, loopbacks), canvas)
-    return lines
+    access = describe_access(endpoint for group in groups.values() for endpoint in group)
+    return [*lines, (), *wrap(canvas, (access, "dim"))] if access else lines
 
 
 def _draw_call(endpoint: EndpointSummary, text: str, canvas: Canvas) -> list[Line]:

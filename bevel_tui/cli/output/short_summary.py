@@ -19,6 +19,7 @@ from bevel_tui.cli.output.summary import describe_verdict
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import RunFinished
 from bevel_tui.views import next_steps
+from bevel_tui.views.address_access import describe_access
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_results import collect_results
@@ -85,6 +86,7 @@ def write(
         changes = _Section("Changed", [_describe_changed_steps(view) or "nothing", *results.changes])
     is_unchanged = finished.was_deployed and not _describe_changed_steps(view)
     addresses = _Section("Addresses", [] if is_unchanged else _list_addresses(view), kept=_ADDRESSES)
+    access = describe_access(endpoint for endpoint in view.endpoints if endpoint.is_main)
     sections = [
         warnings,
         _Section("Sandbox", _describe_simulation(view)),
@@ -93,6 +95,7 @@ def write(
         _Section("Hosts", _describe_names(view, printer)),
         _Section("Checks", [format_check_counts(view.checks)] if view.checks else []),
         addresses,
+        _Section("Access", [access] if access and not is_unchanged else []),
         _Section("Preset", [saved] if saved else []),
         _Section("Next", [step.command for step in steps]),
     ]

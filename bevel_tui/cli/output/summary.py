@@ -13,6 +13,7 @@ from bevel_tui.cli.output.ledger_line import print_ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.records.problem import Problem
+from bevel_tui.views.address_access import describe_access
 from bevel_tui.views.checks import cells
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_problems import list_run_problems, list_step_problems
@@ -162,6 +163,9 @@ def _print_endpoints(printer: TextStream, view: RunView, finished: RunFinished) 
     # Grouping keeps the rows within 80 columns.
     for owner in dict.fromkeys((e.cluster, e.organization) for e in finished.endpoints):
         _print_group(printer, [e for e in finished.endpoints if (e.cluster, e.organization) == owner])
+    access = describe_access(finished.endpoints)
+    if access:
+        printer.line(f"  {access}", hang=2)
 
 
 def _print_group(printer: TextStream, endpoints: Sequence[EndpointSummary]) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 
 from bevel_tui.platforms.common.module_protocols import PublicText
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -18,12 +19,31 @@ def wanted(network: Network, endpoints: Sequence[Endpoint]) -> tuple[PublicText,
 
 
 def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]) -> dict[str, object]:
-    """Return a connection profile for each organization that has peers, by name. Profiles are also written as YAML."""
-    return {
-        organization.name: _make_profile(network, endpoints, texts, organization)
-        for organization in network.organizations
-        if fabric_roles(organization).peers
-    }
+    """Return a connection profile for each organization that has peers, by name. Profiles are also written as YAML.
+
+    Behind a gateway, each organization gets a second profile for pods in its cluster. That one is in a subfolder,
+    because scripts treat every JSON file in the folder as a profile that works on their machine.
+    """
+    profiles: dict[str, object] = {}
+    for organization in network.organizations:
+        if not fabric_roles(organization).peers:
+            continue
+        profiles[organization.name] = _make_profile(network, endpoints, texts, organization)
+        if any(endpoint.exposed for endpoint in endpoints):
+            inner_endpoints = [_use_service(endpoint, organization.cluster) for endpoint in endpoints]
+            profiles[f"in-cluster/{organization.name}"] = _make_profile(network, inner_endpoints, texts, organization)
+    return profiles
+
+
+def _use_service(endpoint: Endpoint, cluster: str) -> Endpoint:
+    """Return a peer or orderer in `cluster` with the address of its Service.
+
+    The certificate is still checked against the public name. A CA keeps its address, as its clients cannot do that.
+    """
+    if endpoint.cluster != cluster or endpoint.probe != "fabric-grpc":
+        return endpoint
+    host, _, port = endpoint.service.rpartition(":")
+    return replace(endpoint, host=host, port=int(port), certificate_names=(_get_certificate_host(endpoint),))
 
 
 def _select_endpoints(endpoints: Sequence[Endpoint], *probes: str) -> list[Endpoint]:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.records.objects import JsonView
+from bevel_tui.views.address_access import describe_reported_access
 from bevel_tui.views.problems import format_problem
 from bevel_tui.views.report.stored_problems import load_problem
 from bevel_tui.views.state_labels import clean, word
@@ -127,7 +128,9 @@ def _list_endpoints(report: JsonView) -> str:
     rows = [
         (e["organization"], e["id"], e["url"], "" if e["exposed"] else "inside the cluster only") for e in endpoints
     ]
-    return table(("Organization", "Endpoint", "Address", ""), rows)
+    addresses = table(("Organization", "Endpoint", "Address", ""), rows)
+    access = describe_reported_access(endpoints)
+    return f"{addresses}\n\n{access}" if access else addresses
 
 
 def _list_checks(report: JsonView) -> str:

@@ -11,6 +11,7 @@ from html import escape
 
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.problem import Problem
+from bevel_tui.views.address_access import describe_reported_access
 from bevel_tui.views.problems import format_problem
 from bevel_tui.views.report.markdown import CHANGE_COLUMNS, OUTCOMES, describe_domain, list_change_cells, name_source
 from bevel_tui.views.report.stored_problems import load_problem
@@ -192,18 +193,21 @@ def _render_collapsible_section(title: str, note: str, body: str) -> str:
 
 
 def _render_collapsible_table(
-    title: str, head: Sequence[str], rows: Sequence[Sequence[object]], note: str | None = None
+    title: str, head: Sequence[str], rows: Sequence[Sequence[object]], note: str | None = None, footnote: str = ""
 ) -> str:
     """Render a collapsible table. If `note` is None, the row count is shown next to the title."""
     body = "".join(f"<tr>{''.join(f'<td>{escape_text(cell)}</td>' for cell in row)}</tr>" for row in rows)
     table = f"<table><tr>{''.join(f'<th>{name}</th>' for name in head)}</tr>{body}</table>" if body else ""
+    if footnote:
+        table += f"<p>{escape_text(footnote)}</p>"
     return _render_collapsible_section(title, str(len(rows)) if note is None else note, table)
 
 
 def _render_endpoints(report: JsonView) -> str:
     endpoints = sorted(report["endpoints"], key=lambda e: not e["exposed"])
     rows = [(e["organization"], "" if e["exposed"] else "inside the cluster", e["url"]) for e in endpoints]
-    return _render_collapsible_table("Endpoints", ("Organization", "Reachable from", "Address"), rows)
+    head = ("Organization", "Reachable from", "Address")
+    return _render_collapsible_table("Endpoints", head, rows, footnote=describe_reported_access(endpoints))
 
 
 def _render_checks(report: JsonView) -> str:

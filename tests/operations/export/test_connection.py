@@ -48,7 +48,8 @@ def test_profiles_name_every_node_and_carry_certificates() -> None:
     plan = build(network)
     places = find_places(network, plan)
     made = render_files(network, plan, dict.fromkeys(places, PEM))
-    assert sorted(made) == ["carrier.json", "carrier.yaml", "supplychain.json", "supplychain.yaml"]
+    names = {"carrier.json", "carrier.yaml", "supplychain.json", "supplychain.yaml"}
+    assert set(made) == names | {f"in-cluster/{name}" for name in names}
     profile = json.loads(made["carrier.json"])
     assert yaml.safe_load(made["carrier.yaml"]) == profile
     own = profile["organizations"]["carrier"]
@@ -65,6 +66,15 @@ def test_profiles_name_every_node_and_carry_certificates() -> None:
         assert node["url"].removeprefix("grpcs://") in hosts
         assert node["tlsCACerts"]["pem"] == PEM
     assert [ca["tlsCACerts"]["pem"] for ca in profile["certificateAuthorities"].values()] == [[PEM]]
+
+
+def test_profile_for_pods_uses_the_services_of_its_own_cluster() -> None:
+    network = load("fabric-two-clusters")
+    profile = json.loads(render_files(network, build(network), {})["in-cluster/carrier.json"])
+    (peer,) = profile["peers"].values()
+    assert peer["url"] == "grpcs://peer0.carrier-net:7051"
+    assert peer["grpcOptions"]["hostnameOverride"] == "peer0.carrier-net.west.example.test"
+    assert "grpcs://orderer1.supplychain-net.east.example.test:443" in [o["url"] for o in profile["orderers"].values()]
 
 
 def test_without_certificates_addresses_are_there() -> None:

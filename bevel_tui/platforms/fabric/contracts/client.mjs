@@ -30,7 +30,10 @@ if (!existsSync(file(settings.key))) {
 }
 if (settings.note) console.error(settings.note);
 
-const client = new grpc.Client(process.env.PEER_ADDRESS ?? settings.address, grpc.credentials.createSsl(Buffer.from(settings.tlsCa)), {
+// Without a gateway, a pod connects to the peer's Service, and any other machine to a forwarded port.
+const usesService = settings.portForward && process.env.KUBERNETES_SERVICE_HOST;
+const address = process.env.PEER_ADDRESS ?? (usesService ? settings.service : settings.address);
+const client = new grpc.Client(address, grpc.credentials.createSsl(Buffer.from(settings.tlsCa)), {
   'grpc.ssl_target_name_override': settings.host,
   'grpc.max_receive_message_length': 100 * 1024 * 1024, // as the peers; gRPC's default is 4 MiB
   // Pings notice a dead connection. Peers refuse more than one a minute.
@@ -91,7 +94,10 @@ try {
 } catch (error) {
   console.error(error.message);
   for (const detail of Array.isArray(error.details) ? error.details : []) console.error(`${detail.mspId} at ${detail.address}: ${detail.message}`);
-  if (error.code === grpc.status.UNAVAILABLE && settings.portForward) console.error(`The network has no gateway. First run: ${settings.portForward}`);
+  if (error.code === grpc.status.UNAVAILABLE) {
+    if (address === settings.service) console.error("Check that this pod's namespace is in the preset's pods.client_namespaces.");
+    else if (settings.portForward) console.error(`The network has no gateway. First run: ${settings.portForward}`);
+  }
   process.exitCode = 1;
 } finally {
   gateway.close();

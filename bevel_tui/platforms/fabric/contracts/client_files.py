@@ -99,7 +99,11 @@ async def _read_settings(
 def _describe_route(
     network: Network, access: ContractAccess, organization: Organization, peer: NodeAccess
 ) -> dict[str, object]:
-    settings: dict[str, object] = {"address": f"{peer.endpoint.host}:{peer.endpoint.port}", "host": peer.endpoint.host}
+    settings: dict[str, object] = {
+        "address": f"{peer.endpoint.host}:{peer.endpoint.port}",
+        "host": peer.endpoint.host,
+        "service": peer.endpoint.service,
+    }
     if peer.target is None:
         cluster = network.cluster(organization.cluster)
         command = kubectl(cluster.context, namespace_of(network, organization), kubeconfig=cluster.kubeconfig)

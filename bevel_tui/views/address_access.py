@@ -1,0 +1,32 @@
+"""Say who may connect to the addresses that exist only inside a cluster, in one note for a whole list of addresses."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+
+from bevel_tui.records.events import ALL_NAMESPACES, EndpointSummary
+from bevel_tui.records.text.enumerations import join_names
+
+_MOST_NAMES = 4
+
+
+def describe_access(endpoints: Iterable[EndpointSummary]) -> str:
+    """Return the note, or "" if there is no such address or it is unknown who may connect."""
+    admitted: set[str] = set()
+    for endpoint in endpoints:
+        if not endpoint.exposed:
+            admitted.update(endpoint.admitted_namespaces)
+    restricted = sorted(admitted - {ALL_NAMESPACES})
+    if not admitted:
+        return ""
+    if not restricted:
+        return "Inside a cluster, pods in any namespace can connect."
+    return (
+        f"Inside a cluster, only pods in {join_names(restricted, most=_MOST_NAMES)} can connect. "
+        "To admit a namespace, add it to `pods.client_namespaces` and deploy."
+    )
+
+
+def describe_reported_access(endpoints: Iterable[Mapping[str, object]]) -> str:
+    """Return the same note for the endpoints in a report."""
+    return describe_access(EndpointSummary.model_validate(dict(endpoint)) for endpoint in endpoints)
