@@ -49,8 +49,9 @@ async def test_connect_writes_files_for_tools_and_partners(operator: Operator) -
     await succeed(operator, "bevel-tui connect trade --folder out --msp beta")
 
     keys = [path for path in Path("out").rglob("*") if path.is_file() and "PRIVATE KEY" in path.read_text()]
-    assert [(str(key), key.stat().st_mode & 0o777) for key in keys] == [
-        ("out/beta-admin/msp/keystore/private.key", 0o600)
+    assert [(str(key), key.stat().st_mode & 0o777) for key in sorted(keys)] == [
+        ("out/beta-admin/explorer/profile.private.json", 0o600),
+        ("out/beta-admin/msp/keystore/private.key", 0o600),
     ]
     script = '. out/beta-admin/env.sh; echo "$CORE_PEER_LOCALMSPID $CORE_PEER_ADDRESS"; head -n 1 "$ORDERER_CA"'
     assert subprocess.check_output(["bash", "-c", script], text=True).splitlines() == [

@@ -1,10 +1,11 @@
-"""Fabric's `tool_files` module: an MSP folder and an environment for `peer` and `fabric-ca-client`."""
+"""Fabric's `tool_files` module: an MSP folder, with the settings for `peer`, `fabric-ca-client` and Explorer."""
 
 from __future__ import annotations
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.fabric.contracts.gateway import ADMINISTRATOR, PEER_PORT, read_authority, read_signer
+from bevel_tui.platforms.fabric.explorer_files import build_explorer_files
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.partners.joining_files import list_partner_folders, read_partner_files
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
@@ -51,8 +52,19 @@ async def read_identity_files(network: Network, access: ContractAccess, identity
         f"msp/{MspPart.CERTIFICATE.folder}/cert.pem": signer.certificate.decode(),  # fabric-ca-client requires this name
         f"msp/{MspPart.KEY.folder}/private.key": signer.key.decode(),
     }
+    roots = {}
     for part in (MspPart.ROOTS, MspPart.TLS_ROOTS):
-        files[f"msp/{part.folder}/{part.file}"] = await read_authority(network, access, organization, part)
+        roots[part] = await read_authority(network, access, organization, part)
+        files[f"msp/{part.folder}/{part.file}"] = roots[part]
+    explorer_files = build_explorer_files(
+        view,
+        organization,
+        certificate=signer.certificate.decode(),
+        key=signer.key.decode(),
+        tls_roots=roots[MspPart.TLS_ROOTS],
+    )
+    for name, text in explorer_files.items():
+        files[f"explorer/{name}"] = text
     return {f"{organization.name}-{user}/{path}": text for path, text in files.items()}
 
 
