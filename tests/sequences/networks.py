@@ -1,10 +1,18 @@
-"""The smallest network of each platform with two members, in one cluster or in two, and how it grows."""
+"""The smallest network of each platform with two members, in one cluster or in two, and how it grows.
+
+With three clusters, the network is the one that the wizard proposes.
+"""
 
 from __future__ import annotations
 
 import copy
 from dataclasses import dataclass, field
 from typing import Any
+
+from bevel_tui.network.wizard.voter_layout import spread_voters
+from bevel_tui.platforms import registry
+
+CLUSTERS = ("east", "west", "north")
 
 
 @dataclass(frozen=True)
@@ -80,9 +88,9 @@ def preset(platform: str, clusters: int) -> dict[str, Any]:
     """The preset as a document. Contexts have the names of the clusters. A single cluster has no gateway, which costs as
     much as the ledger."""
     small = PLATFORMS[platform]
-    names = ("east", "west")[:clusters]
+    names = CLUSTERS[:clusters]
     outside = [{"name": name, "context": name, "domain": f"{name}.example.test"} for name in names]
-    return {
+    document = {
         "apiVersion": "bevel-tui/v1",
         "kind": "Network",
         "name": "trade",
@@ -96,3 +104,17 @@ def preset(platform: str, clusters: int) -> dict[str, Any]:
         # what pods see of gateways costs much and is tested elsewhere
         "probe": {"retry": 20, "pods": False},
     }
+    return document | _propose_layout(platform) if clusters == len(CLUSTERS) else document
+
+
+def _propose_layout(platform: str) -> dict[str, Any]:
+    """The wizard's organizations for three clusters, with the default version and gateway."""
+    record = registry.platform(platform)
+    organizations = []
+    for index, (name, voters) in enumerate(
+        zip(("alpha", "beta", "gamma"), spread_voters(platform, CLUSTERS), strict=True)
+    ):
+        nodes = {**record.proposed_nodes(index, len(CLUSTERS)), **voters}
+        organizations.append({"name": name, "cluster": CLUSTERS[index], record.roles_field: nodes})
+    settings = {"channels": [{"name": "goods"}]} if platform == "fabric" else {}
+    return {"platform": {"type": platform, **settings}, "gateway": {"type": "haproxy"}, "organizations": organizations}

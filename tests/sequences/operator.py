@@ -1,4 +1,4 @@
-"""A platform engineer with two clusters, a preset, a shell, and a habit of following advice."""
+"""A platform engineer with up to three clusters, a preset, a shell, and a habit of following advice."""
 
 from __future__ import annotations
 
@@ -213,7 +213,7 @@ async def at_work(
     platform: str, clusters: int, loop: VirtualLoop, *, has_spare: bool = False
 ) -> AsyncIterator[Operator]:
     """An operator with empty simulated clusters, in the current folder."""
-    names = ("east", "west")[:clusters]
+    names = networks.CLUSTERS[:clusters]
     served = serve(
         [ClusterSpec(name) for name in ((*names, SPARE) if has_spare else names)],
         state_dir=Path("state").absolute(),

@@ -23,7 +23,7 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import cast
 
-from tests.sequences import disasters, fabric_partners, facts, loss_operations, table  # noqa: F401 - it registers its operations
+from tests.sequences import absent_clusters, disasters, fabric_partners, facts, loss_operations, table  # noqa: F401 - it registers its operations
 from tests.sequences.judge import Judge, ViolationError
 from tests.sequences.operations import OPERATIONS, start_shop
 from tests.sequences.operator import Operator
@@ -228,7 +228,7 @@ def _parse_options() -> argparse.Namespace:
     parser.add_argument("--minutes", type=float, help="play new seeds of Fabric and Besu until this time has passed")
     parser.add_argument("--play", nargs="+", metavar="STEPS", help="play these sequences, as failures print them")
     parser.add_argument("--platform", default="besu")
-    parser.add_argument("--clusters", type=int, choices=(1, 2), default=1, help="a gateway connects two")
+    parser.add_argument("--clusters", type=int, choices=(1, 2, 3), default=1, help="gateways connect several")
     parser.add_argument(
         "--seeds", type=int, default=10, help="how many; with --minutes, how many share their beginnings"
     )

@@ -176,7 +176,8 @@ def remove_last_organization(preset: dict[str, Any]) -> dict[str, Any] | None:
         return None
     name = document["organizations"].pop()["name"]
     for channel in document["platform"].get("channels") or ():
-        channel["participants"] = [other for other in channel.get("participants", ()) if other != name]
+        if "participants" in channel:
+            channel["participants"] = [other for other in channel["participants"] if other != name]
     return document
 
 

@@ -13,6 +13,7 @@ from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.backup_source import read_saved_records
 from bevel_tui.plan.build import build
 from bevel_tui.plan.observed.irreplaceable_objects import list_produced_objects
+from bevel_tui.plan.observed.key_evidence import collect_key_evidence, list_products
 from bevel_tui.plan.observed.stored_records import read_facts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
@@ -42,13 +43,16 @@ def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
     """Return the organization's keys, certificates and genesis objects that are missing from the backup.
 
     If the network uses HashiCorp Vault, the secrets are stored there instead of in the cluster, so only ConfigMaps are
-    checked.
+    checked. Objects that an unfinished deployment has yet to create are not missing.
     """
+    evidence = collect_key_evidence(read_saved_records(backup).founding, build)
+    steps = plan_steps(_resolve_as_recorded(network, backup), backup.organization)
+    existed = {product.ref for step in steps for product in list_products(step) if evidence.has_existed(step, product)}
     saved = {(obj.kind, obj.namespace, obj.name): obj.data for obj in map(KubeObject, backup.objects)}
     missing: dict[ObjectRef, None] = {}
-    for produced in list_produced_objects(plan_steps(_resolve_as_recorded(network, backup), backup.organization)):
+    for produced in list_produced_objects(steps):
         ref = produced.ref
-        if network.vault is not None and ref.kind == "Secret":
+        if ref not in existed or (network.vault is not None and ref.kind == "Secret"):
             continue
         data = saved.get((ref.kind, ref.namespace, ref.name))
         # A password may be empty, but at least one private value must be set. Closed organizations store no private

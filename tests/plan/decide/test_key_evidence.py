@@ -1,0 +1,85 @@
+"""A key that an unfinished deployment has only planned is not lost, for any command."""
+
+from __future__ import annotations
+
+import functools
+
+import pytest
+
+from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.model import Network
+from bevel_tui.network.save import dump
+from bevel_tui.operations.backup.decide.completeness import missing_objects
+from bevel_tui.operations.backup.decide.select_objects import select_backup
+from bevel_tui.operations.deploy.recording.founding_record import build_initial_record
+from bevel_tui.operations.deploy.run.network_records import find_outdated_records
+from bevel_tui.plan.network_facts import build_network_facts
+from bevel_tui.plan.observed.stored_records import founding_ref
+from bevel_tui.records.objects import KubeObject
+from tests.laws.world import World
+from tests.sequences import networks
+
+USER = {"users": [{"name": "clerk"}]}
+EDITS = [("fabric", USER), *((name, {small.grows: 2}) for name, small in networks.PLATFORMS.items())]
+
+
+def make_network(platform, **nodes):
+    document = networks.preset(platform, 1)
+    document["organizations"][1][networks.PLATFORMS[platform].nodes] |= nodes
+    return resolve_defaults(Network.model_validate(document))
+
+
+@functools.cache
+def deploy_world(platform):
+    world = World()
+    world.deploy(make_network(platform)).enforce()
+    return world
+
+
+def begin_deployment(platform, network):
+    """The clusters after a run that stored its records, and was killed before its first step."""
+    world = deploy_world(platform).copy()
+    proposal = world.propose(network)
+    record = build_initial_record(proposal, proposal.running, is_changing=True)
+    for document in find_outdated_records(proposal, record, None)["east"]:
+        world.reach("east")[KubeObject(document).ref] = document
+    return world
+
+
+@pytest.mark.parametrize(("platform", "nodes"), EDITS)
+def test_planned_key_blocks_neither_preset_nor_the_backup(platform, nodes):
+    edited = make_network(platform, **nodes)
+    world = begin_deployment(platform, edited)
+    assert world.propose(edited).losses == ()
+    assert world.propose(make_network(platform)).losses == ()
+    backup = select_backup(edited.organizations[1], world.propose(edited, "back-up"))
+    assert missing_objects(edited, backup) == ()
+
+
+def test_established_key_is_still_lost_during_an_unfinished_deployment():
+    edited = make_network("fabric", **USER)
+    world = begin_deployment("fabric", edited)
+    world.forget("east", lambda ref: (ref.namespace, ref.name) == ("beta-net", "peer0-msp"))
+    assert [loss.organization for loss in world.propose(edited).losses] == ["beta"]
+    backup = select_backup(edited.organizations[1], world.propose(edited, "back-up"))
+    assert [ref.name for ref in missing_objects(edited, backup)] == ["peer0-msp"]
+
+
+def test_key_of_the_installed_revision_is_lost_although_no_record_lists_it():
+    edited = make_network("fabric", **USER)
+    world = begin_deployment("fabric", edited)
+    records = {ref: obj for ref, obj in world.reach("east").items() if ref.namespace == "bevel-tui"}
+    world.deploy(edited).enforce()
+    world.reach("east").update(records)
+    world.forget("east", lambda ref: ref.name == "clerk-msp")
+    assert [loss.organization for loss in world.propose(edited).losses] == ["beta"]
+
+
+def test_diagnosis_is_told_which_keys_are_only_planned():
+    edited = make_network("fabric", **USER)
+    founding = begin_deployment("fabric", edited).reach("east")[founding_ref("trade")]["data"]
+    facts = build_network_facts(edited, dump(edited), founding)
+    assert {key for step in facts.steps for key in step.unproven} == {
+        "Secret/beta-net/clerk-msp",
+        "Secret/beta-net/clerk-tls",
+    }

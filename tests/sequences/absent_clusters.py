@@ -1,0 +1,121 @@
+"""The table's states on three clusters: the last cluster is away, or a firewall has cut it off from the others.
+
+Every command is executed in these states, because what matters is how a run ends: it either completes, or it has changed
+nothing.
+"""
+
+from __future__ import annotations
+
+import copy
+import json
+from random import Random
+
+from tests.sequences import facts, table
+from tests.sequences.changes import edit_preset
+from tests.sequences.commands import TIMEOUT_OPTION, deploy_edit
+from tests.sequences.judge import ViolationError
+from tests.sequences.networks import CLUSTERS, PLATFORMS
+from tests.sequences.operations import OPERATIONS, Operation, operation, register
+from tests.sequences.operator import PRESET, Operator
+from tests.sequences.table import Steps
+
+*_PRESENT, _ABSENT = CLUSTERS
+STATES: dict[str, Steps] = {
+    "cluster-away": ("found", "backup", "switch-off-last-cluster"),
+    "cluster-cut-off": ("found", "backup", "cut-off-last-cluster"),
+}
+#: the prefix of an operation that is judged by `COMPLETES`
+CHECKED = "checked:"
+COMPLETES = "a run either completes or changes nothing"
+
+_OWN_COMMANDS = ("deploy-as-present", "add-node-to-present", "forget-last-cluster")
+#: by platform, the edits that are tried. Those of an organization concern the absent one
+_EDITS = {
+    "besu": ("pods.labels", "platform.block_period", "platform.node_allowlist", "organization.besu.members"),
+    "fabric": ("pods.labels", "channel.batch.timeout", "platform.chaincodes", "organization.fabric.users"),
+}
+
+
+def list_commands(platform: str) -> Steps:
+    """The operations that are executed in each of the `STATES`."""
+    return (*table.COMMANDS, *_OWN_COMMANDS, *(f"set:{path}" for path in _EDITS[platform]))
+
+
+@operation(0)
+async def switch_off_last_cluster(operator: Operator, _: Random) -> bool:
+    """Its nodes stop, and its API server no longer responds."""
+    context, namespace = list(operator.namespaces().values())[-1]
+    await operator.run(f"kubectl --context {context} -n {namespace} scale statefulsets --all --replicas=0")
+    await operator.wait(60)
+    await operator.servers[context].stop()
+    operator.history.append(f"# the API server of {context} stops")
+    return True
+
+
+@operation(0)
+async def cut_off_last_cluster(operator: Operator, _: Random) -> bool:
+    """A firewall drops its traffic with the other clusters. This machine can still reach its API server and gateway."""
+    for cluster in CLUSTERS:
+        others = _PRESENT if cluster == _ABSENT else [_ABSENT]
+        rules = "".join(f"127.10[12].{CLUSTERS.index(other) + 1}.*:* timeout\n" for other in others)
+        kubectl = f"kubectl --context {cluster} -n kube-system"
+        await operator.run(f"{kubectl} create configmap bevel-tui-sandbox-inside")
+        patch = json.dumps({"data": {"paths": rules}})
+        await operator.run(f"{kubectl} patch configmap bevel-tui-sandbox-inside --type merge -p '{patch}'")
+    return True
+
+
+@operation(0)
+async def deploy_as_present(operator: Operator, _: Random) -> bool:
+    """Deploy an edit that changes no node, and leave the last organization out."""
+    operator.write_preset(edit_preset(operator.preset, "probe.timeout", 7) or {}, "another timeout")
+    flags = " ".join(f"--as {organization['name']}" for organization in operator.preset["organizations"][:-1])
+    await operator.confirm(f"bevel-tui deploy --preset {PRESET} {flags} {TIMEOUT_OPTION}")
+    return True
+
+
+@operation(0)
+async def add_node_to_present(operator: Operator, _: Random) -> bool:
+    small = PLATFORMS[operator.platform]
+    document = copy.deepcopy(operator.preset)
+    document["organizations"][1][small.nodes][small.grows] += 1
+    await deploy_edit(operator, document, f"one more of the {small.grows} in the second cluster")
+    return True
+
+
+@operation(0)
+async def forget_last_cluster(operator: Operator, _: Random) -> bool:
+    """Continue without it. The repeated command must find nothing left to do."""
+    document = table.remove_last_organization(operator.preset) or {}
+    operator.write_preset({**document, "clusters": document["clusters"][:-1]}, f"without cluster {_ABSENT}")
+    command = f"bevel-tui deploy --preset {PRESET} --forget-cluster {_ABSENT} {TIMEOUT_OPTION}"
+    await operator.confirm(command)
+    contents = facts.read_contents(operator.world)
+    await operator.confirm(command)
+    if facts.read_contents(operator.world) != contents:
+        raise ViolationError("a second run changes nothing", command)
+    return True
+
+
+def _check_completion(perform: Operation) -> Operation:
+    async def perform_checked(operator: Operator, chance: Random) -> bool:
+        before = _read_contents(operator)
+        first_result = len(operator.shell.log)
+        is_applied = await perform(operator, chance)
+        results = operator.shell.log[first_result:]
+        changed = sorted({name for name, _ in _read_contents(operator).items() ^ before.items()})
+        if results and results[0].code and changed:
+            raise ViolationError(COMPLETES, f"{', '.join(changed[:4])} changed\n{results[0]}")
+        return is_applied
+
+    return perform_checked
+
+
+def _read_contents(operator: Operator) -> dict[str, str]:
+    """Kubernetes adds a ConfigMap to the namespace that a command may create for its Lease, which is no change."""
+    contents = facts.read_contents(operator.world)
+    return {name: text for name, text in contents.items() if not name.endswith("/kube-root-ca.crt")}
+
+
+for _name in dict.fromkeys(name for platform in _EDITS for name in list_commands(platform)):
+    register(CHECKED + _name, _check_completion(OPERATIONS[_name].perform), weight=0)
