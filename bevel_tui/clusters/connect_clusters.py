@@ -65,16 +65,39 @@ async def connect_all(
     opened, failures = await connect_each(network, names, kubeconfig, open_cluster)
     if not failures:
         return opened
+    error = _explain_failures(network, failures, is_deployed=await _is_deployed_in(opened.values(), network.name))
+    await close_connections(opened.values())
+    raise error
+
+
+async def connect_responding(
+    network: Network, names: Iterable[str], kubeconfig: str | None, open_cluster: Connect = connect_client
+) -> tuple[dict[str, ConnectedCluster], dict[str, BevelError]]:
+    """Connect like `connect_all`, but tolerate clusters that do not respond if the network runs in one of the others.
+
+    Return the connections and the errors, both keyed by cluster name.
+    """
+    opened, failures = await connect_each(network, names, kubeconfig, open_cluster)
+    if not failures:
+        return opened, {}
+    is_deployed = await _is_deployed_in(opened.values(), network.name)
+    error = _explain_failures(network, failures, is_deployed=is_deployed)
+    if is_deployed and all(failure.code is Code.CLUSTER_UNREACHABLE for failure in failures.values()):
+        return opened, dict.fromkeys(failures, error)
+    await close_connections(opened.values())
+    raise error
+
+
+def _explain_failures(network: Network, failures: Mapping[str, BevelError], *, is_deployed: bool) -> BevelError:
     error = _combine_errors(failures)
     gone = [
         name for name, failure in failures.items() if failure.code in {Code.CONTEXT_UNKNOWN, Code.CLUSTER_UNREACHABLE}
     ]
-    if gone and await _is_deployed_in(opened.values(), network.name):
+    if gone and is_deployed:
         error.remedy = (
             f"{error.remedy} Only if {join_names(gone)} no longer exists: {_advise_on_lost_clusters(network, gone)}"
         )
-    await close_connections(opened.values())
-    raise error
+    return error
 
 
 async def connect_some(

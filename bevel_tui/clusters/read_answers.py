@@ -32,7 +32,7 @@ from bevel_tui.plan.observed.questions import BundleReports, ImportedBundles, Re
 from bevel_tui.plan.observed.rbac import MissingPermissions
 from bevel_tui.plan.observed.release_records import unpacked
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, STOPPED
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, JsonView, KubeObject
 from bevel_tui.records.steps import ObjectRef
@@ -120,6 +120,9 @@ async def read_answers(
 
 
 async def _query_kubernetes(question: Question[Any], clusters: Mapping[str, ConnectedCluster]) -> object:
+    cluster = getattr(question, "cluster", None)
+    if cluster is not None and cluster not in clusters:
+        raise NoAnswer(Code.CLUSTER_UNREACHABLE, f"This command has to read cluster {cluster}, which is not connected.")
     match question:
         case OneObject(cluster, ref):
             return await clusters[cluster].client.get(ref)

@@ -39,6 +39,10 @@ class RecordedState(PermanentFacts):
     has_created: bool = True
     #: whether facts that are missing from the record were recovered from the nodes; not stored
     is_recovered: bool = field(default=False, compare=False)
+    #: for each organization in `pending`, the state of the last deployment that it took part in
+    last_states: Mapping[str, RecordedState] = field(default_factory=dict, compare=False)
+    #: raised by each deployment that changes the network while a cluster is away, so that its older record loses
+    generation: int = field(default=0, compare=False)
 
     @property
     def stage(self) -> Stage:
@@ -119,6 +123,11 @@ class RecordedState(PermanentFacts):
         describe = getattr(platform(self.founding.platform.type).history(), hook_name, None)
         return "" if describe is None else str(describe(self))
 
+    def keep_pending(self, names: Container[str]) -> RecordedState:
+        """Record that all organizations have caught up, except for the named ones."""
+        pending = {name: step_ids for name, step_ids in self.pending.items() if name in names}
+        return replace(self, pending=pending, last_states={name: self.last_states[name] for name in pending})
+
     def with_exposure(self, names: Container[str], exposure: Literal["closed"] | None) -> RecordedState:
         """Record the named organizations as closed, or as open if `exposure` is None.
 
@@ -139,6 +148,9 @@ CREATED_KEY = "created.json"
 #: ConfigMap keys for `RecordedState.stage` and `RecordedState.completed`; earlier versions stored only what they had planned
 STAGE_KEY = "stage"
 COMPLETED_KEY = "completed.yaml"
+#: ConfigMap keys for `RecordedState.generation`, and for `pending` with `last_states`. Both are omitted while empty
+GENERATION_KEY = "generation"
+PENDING_KEY = "pending.json"
 #: entries that are present for every platform in format version 1
 _EMPTY = {"channels.json": "{}", "consenters.json": "{}", "updates.json": "[]", "validators": "0"}
 
@@ -163,9 +175,21 @@ def to_data(recorded_state: RecordedState) -> dict[str, str]:
         **({CREATED_KEY: _to_json(sorted(recorded_state.created))} if recorded_state.has_created else {}),
         STAGE_KEY: recorded_state.stage,
         **({} if recorded_state.completed is None else {COMPLETED_KEY: dump_record(recorded_state.completed)}),
+        **({GENERATION_KEY: str(recorded_state.generation)} if recorded_state.generation else {}),
+        **({PENDING_KEY: _dump_pending(recorded_state)} if recorded_state.pending else {}),
         **_EMPTY,
         **(history.to_data(recorded_state.ledger) if history and recorded_state.ledger is not None else {}),
     }
+
+
+def _dump_pending(recorded_state: RecordedState) -> str:
+    from bevel_tui.network.save import dump_record
+
+    entries = {}
+    for name, step_ids in recorded_state.pending.items():
+        state = recorded_state.last_states[name].keep_pending(())
+        entries[name] = {"steps": step_ids, "preset": dump_record(state.applied), "record": to_data(state)}
+    return _to_json(entries)
 
 
 def of_data(data: Mapping[str, str], applied: Network | None = None) -> RecordedState:
@@ -179,6 +203,11 @@ def of_data(data: Mapping[str, str], applied: Network | None = None) -> Recorded
     organizations = json.loads(data.get("organizations.json") or "{}")
     history = platform(founding.platform.type).history()
     completed = parse_stored(data[COMPLETED_KEY], source=COMPLETED_KEY) if COMPLETED_KEY in data else None
+    pending = json.loads(data.get(PENDING_KEY) or "{}")
+    last_states = {
+        name: of_data(entry["record"], parse_stored(entry["preset"], source=PENDING_KEY))
+        for name, entry in pending.items()
+    }
     return RecordedState(
         resolve_defaults(applied or founding, founding, founding),
         founding,
@@ -190,6 +219,9 @@ def of_data(data: Mapping[str, str], applied: Network | None = None) -> Recorded
         is_begun=data.get(STAGE_KEY) not in {"settled", "complete"},
         is_complete=data.get(STAGE_KEY) == "complete",
         completed=completed and resolve_defaults(completed, founding, founding),
+        pending={name: tuple(map(str, entry["steps"])) for name, entry in pending.items()},
+        last_states=last_states,
+        generation=int(data.get(GENERATION_KEY) or 0),
     )
 
 

@@ -14,6 +14,7 @@ import shutil
 import tempfile
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -60,8 +61,11 @@ def read_versions(network: Network) -> Network:
 async def build_images(run: Run, running: ObservedState) -> None:
     """Build and push each image that is not yet running in any cluster. Raises BevelError."""
     sources = platform(run.network.platform.type).sources()
-    for build in sources.list_builds(run.network) if sources else ():
+    for planned in sources.list_builds(run.network) if sources else ():
+        build = replace(planned, deployments=tuple(one for one in planned.deployments if one[0] in run.clusters))
         clusters = [run.clusters[name] for name in dict(build.deployments)]
+        if not clusters:
+            continue
         if all(access.simulation is not None for access in clusters):
             text = f"The sandbox does not build or run your code. It only simulates the deployment of {build.subject}."
             run.emit(Notice(text=text, code=CODE_NOT_RUN))

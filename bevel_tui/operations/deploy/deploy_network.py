@@ -17,7 +17,7 @@ from bevel_tui.operations.deploy.announce import announce_changes, announce_deci
 from bevel_tui.operations.deploy.build_images import build_images
 from bevel_tui.operations.deploy.deployment_readers import list_deployment_readers
 from bevel_tui.operations.deploy.execute import execute
-from bevel_tui.operations.deploy.propose import list_used_clusters
+from bevel_tui.operations.deploy.present_clusters import connect_present
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.step_tools import StepTools, has_unset_or_special_secrets, resolve_secrets
 from bevel_tui.operations.deploy.run.task_scheduler import Result
@@ -56,7 +56,8 @@ async def _observe_and_decide(run: Run) -> Proposal:
     """Return a proposal that passes all rules and admission checks. Raises BevelError."""
     if run.command.plan is not None or has_unset_or_special_secrets(run.preset):
         resolve_secrets(run.plan)  # report a missing or invalid password before querying any cluster
-    await run.open(list_used_clusters(run.preset, run.command))
+    attendance = await connect_present(run.preset, run.command, run.options.kubeconfig, run.backends.connect)
+    run.preset, run.command, run.clusters = attendance
     readers = list_deployment_readers(run.clusters, run.options, run.backends, partial(_start_steps, run))
     running = await observe(run.preset, run.clusters, run.command, readers)
     proposal = decide(run.preset, running, run.command)

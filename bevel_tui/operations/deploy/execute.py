@@ -78,7 +78,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
     if _is_complete(run) and run.network.monitoring is not None:
         from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
 
-        await update_expiry_alerts(run.network, run.clusters)
+        await update_expiry_alerts(proposal.reachable_network, run.clusters)
 
 
 async def _change_clusters(
@@ -134,7 +134,10 @@ def _is_complete(run: Run) -> bool:
 
 def _leaves_unfinished(proposal: Proposal) -> bool:
     """Return whether organizations that this run skips are still missing changes from an earlier run."""
-    return bool(proposal.skipped) and proposal.former_state is not None and not proposal.former_state.is_complete
+    facts = proposal.former_state
+    if facts is None or facts.is_complete:
+        return False
+    return bool(proposal.skipped) or (bool(proposal.command.away) and facts.completed is None)
 
 
 async def _finish_catch_ups(run: Run, ctx: RunContext) -> None:

@@ -26,7 +26,7 @@ def create_run_context(run: Run, proposal: Proposal) -> RunContext:
     """Create the context that all steps of a proposal share."""
     return RunContext(
         proposal=proposal,
-        network=proposal.network,
+        network=proposal.reachable_network,
         plan=proposal.plan,
         decisions=dict(proposal.decisions),
         options=run.options,

@@ -13,23 +13,25 @@ from collections.abc import AsyncIterator, Collection, Iterable, Iterator, Mappi
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
+from bevel_tui.clusters.connect_clusters import close_connections
 from bevel_tui.clusters.observe import apply_rule, evaluate, observe
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.shared_connections import share_connections
 from bevel_tui.network.model import Network
-from bevel_tui.operations.connections import open_clusters
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.build_images import read_versions
 from bevel_tui.operations.deploy.deployment_readers import list_deployment_readers
-from bevel_tui.operations.deploy.propose import list_used_clusters, make_command, propose
+from bevel_tui.operations.deploy.present_clusters import connect_present
+from bevel_tui.operations.deploy.propose import make_command, propose
 from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
 from bevel_tui.plan.change_list.downtime import avoids_downtime
 from bevel_tui.plan.change_list.preset_rows import list_secret_values
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.absence.missed_changes import CHANGES_PENDING
 from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.consent import describe_shown
 from bevel_tui.plan.decide.decide import decide
@@ -234,6 +236,8 @@ class Preview:
     avoids_downtime: bool = field(default=False, kw_only=True)
     #: The unchanged nodes that are not ready. A deployment restarts their failing pods, and waits for them.
     unready_nodes: tuple[str, ...] = field(default=(), kw_only=True)
+    #: The IDs of the steps that each absent organization would still have to perform after the deployment.
+    pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict, hash=False, kw_only=True)
     #: The value to pass as `RunOptions.shown` once the user has confirmed this preview.
     shown: ShownEffects | None = field(default=None, compare=False, repr=False, kw_only=True)
     #: The error with which a deployment would refuse the preset's changes, with its remedies.
@@ -258,11 +262,9 @@ async def compare_deployment(
     network = network if plan else read_versions(network)
     backends = parts or Backends()
     command = make_command("deploy", options, plan, "preview")
-    names = list_used_clusters(network, command)
-    async with (
-        open_clusters(network, names, options.kubeconfig, backends.connect) as clusters,
-        contextlib.AsyncExitStack() as stack,
-    ):
+    network, command, clusters = await connect_present(network, command, options.kubeconfig, backends.connect)
+    async with contextlib.AsyncExitStack() as stack:
+        stack.push_async_callback(close_connections, clusters.values())
         opened: list[StepTools] = []
 
         async def open_step_tools(planned: Proposal) -> StepTools:
@@ -299,7 +301,8 @@ async def preview_deployment(
         for obstacle in proposal.obstacles
         if not obstacle.is_certain
     ]
-    effects = tuple(effect for effect in (*proposal.effects, *warnings) if changes or effect.code in STANDING_EFFECTS)
+    standing = {*STANDING_EFFECTS, CHANGES_PENDING}
+    effects = tuple(effect for effect in (*proposal.effects, *warnings) if changes or effect.code in standing)
     unready_nodes = tuple(_list_unready_nodes(proposal))
     rows = list_change_rows(proposal) if changes else ()
     return Preview(
@@ -314,6 +317,7 @@ async def preview_deployment(
         rows=rows,
         avoids_downtime=bool(rows) and not unready_nodes and avoids_downtime(proposal),
         unready_nodes=unready_nodes,
+        pending=proposal.pending,
         shown=describe_shown(proposal),
         refusal=loss_gate.make_error(refusal for refusal in proposal.refusals if not refusal.is_about_state),
         error=proposal.error,
@@ -350,7 +354,8 @@ async def preview_removal(network: Network, options: RunOptions) -> Preview:
 
 async def _list_changes(proposal: Proposal, tools: StepTools) -> list[Change]:
     state_refusals = [refusal for refusal in proposal.refusals if refusal.is_about_state]
-    loss_gate.enforce(v for v in state_refusals if v.effect.action in {"use-genesis", "use-unfinished", "change-part"})
+    blocking = (one for one in state_refusals if one.effect.action in {"use-genesis", "use-unfinished", "change-part"})
+    replace(proposal, refusals=tuple(blocking), rejection=None).enforce()
     changes = [*map(_describe_refusal, state_refusals), *_list_destructive_changes(proposal)]
     for missing in external_dns_credentials.find(proposal):
         cause = f"{missing.cause}. {external_dns_credentials.advise([missing])}"

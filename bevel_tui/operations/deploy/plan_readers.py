@@ -15,6 +15,7 @@ from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.clusters.search_sites import list_site_readers
 from bevel_tui.network.ledger_forks import ChannelHashes
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
+from bevel_tui.plan.decide.absence.missing_nodes import NodeStatesOf, ServiceStates
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
 from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, OneObject
@@ -57,6 +58,11 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
 
         return await read_compared_blocks(clusters, question)
 
+    async def read_states(question: NodeStatesOf) -> ServiceStates:
+        from bevel_tui.clusters.nodes.service_states import read_service_states  # only needed for an edit
+
+        return await read_service_states(question.network, question.steps, clusters)
+
     async def read_height(question: ChainHeight) -> ChainHead | None:
         return await read_chain_height(question.network, question.steps, clusters)
 
@@ -73,6 +79,7 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
         LedgerMembers: partial(backends.members, clusters),
         NewestBlocks: read_blocks,
         ComparedBlocks: compare_blocks,
+        NodeStatesOf: read_states,
         ChainHeight: read_height,
         HasDnsRecords: read_dns,
         UnpackedRecord: unpack_record,

@@ -40,6 +40,8 @@ async def apply_revocations(run: Run) -> None:
     consents = [effect.name for effect in run.proposal.effects if effect.is_guarded]
     tolerated = [effect.name for effect in run.proposal.effects if effect.code == USER_STAYS]
     for org in await read_own_organizations(run.network, {name: run.clusters[name] for name in run.leases}):
+        if run.proposal.is_absent(org.organization.name):
+            continue
         await _revoke_in_organization(
             run, org, select_subjects(consents, USER, org), select_subjects(tolerated, USER, org)
         )

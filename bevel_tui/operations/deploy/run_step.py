@@ -19,6 +19,7 @@ from bevel_tui.operations.deploy.install.api_outage import (
 from bevel_tui.operations.deploy.probe import cross_cluster_checks
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHold
+from bevel_tui.plan.decide.absence.absent_steps import find_home
 from bevel_tui.plan.ownership import list_required_clusters
 from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.errors import BevelError, Code
@@ -53,6 +54,10 @@ async def run_step(ctx: RunContext, step: Step, hold: TaskHold, budget: float | 
     `budget` is the step's timeout in seconds, which also limits Helm's hooks. Set `again` when retrying a failed step,
     so that the clusters are re-read first.
     """
+    if not step.managed and step.id not in ctx.handoffs.awaited_steps and find_home(step) in ctx.proposal.command.away:
+        is_pending = any(step.id in step_ids for step_ids in ctx.proposal.pending.values())
+        note = f"cluster {find_home(step)} is away"
+        return Result("skipped", f"pending: {note}" if is_pending else note, is_foreign=True)
     if not step.managed and step.id not in ctx.handoffs.awaited_steps:
         return Result("skipped", "run by another operator", is_foreign=True)
     started = asyncio.get_running_loop().time()

@@ -20,6 +20,7 @@ from bevel_tui.plan.decide import (
     remaining_organizations,
     removals,
 )
+from bevel_tui.plan.decide.absence.needed_organizations import leave_out_absent
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.dropped_nodes import warn_about_dropped_nodes
 from bevel_tui.plan.decide.final_plan import plan_command
@@ -38,6 +39,7 @@ from bevel_tui.plan.decide.single_node_clusters import relax_budgets
 from bevel_tui.plan.decide.unknown_voters import list_unverified_removals
 from bevel_tui.plan.decide.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.observed import stored_records
+from bevel_tui.plan.observed.deployed_domains import apply_deployed_domains
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState
 from bevel_tui.plan.removal_order import removal_order
 from bevel_tui.records.effects import Effect
@@ -52,9 +54,11 @@ def decide(network: Network, running: ObservedState, command: Command) -> Propos
     preset is invalid, the records are unreadable, or a read was forbidden or got no response.
     """
     if command.plan is None:
+        if not command.goal.runs_preset:
+            network = apply_deployed_domains(network, running)
         proposal = share_clusters(plan_command(network, running, command))
         if command.goal.runs_preset:
-            proposal = correct_stuck_gateways(proposal)
+            proposal = leave_out_absent(correct_stuck_gateways(proposal))
     else:
         proposal = Proposal(command=command, running=running, network=network, plan=command.plan)
     goal = command.goal
@@ -102,7 +106,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
         Effect(action="use-data", steps=tuple(step.id for step in proposal.plan.steps)),
         *proposal.effects,
         *removals.list_for_deployment(proposal, present),
-        *remaining_organizations.list_partial_changes(proposal, present),
+        *remaining_organizations.list_partial_changes(proposal),
         *list_forgotten_nodes(proposal),
         *list_additions_to_forks(proposal),
     ]

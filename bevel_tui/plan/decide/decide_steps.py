@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
+from bevel_tui.plan.decide.absence.missing_nodes import check_missing_nodes, exempt_running_nodes
+from bevel_tui.plan.decide.absence.needed_organizations import require_step_needs, require_useful_run
 from bevel_tui.plan.decide.auto_domains import check_missing_addresses
 from bevel_tui.plan.decide.effects.step_effects import add_step_effects
 from bevel_tui.plan.decide.node_ports import check_gateway_node_ports
@@ -40,13 +42,14 @@ def decide_steps(proposal: Proposal) -> Proposal:
         terminating = list_terminating(proposal)
         if terminating:
             return replace(proposal, terminating=tuple(terminating))
-    rules: list[Rule] = [add_decisions, _warn_about_skipped, warn_about_unknown_peers]
+    rules: list[Rule] = [add_decisions, require_step_needs, _warn_about_skipped, warn_about_unknown_peers]
     if not any(refusal.is_about_state for refusal in proposal.refusals):
         rules += [plan_returns, check_foreign_releases]
         if command.plan is None:  # a plan supplied by the caller has no recorded state to compare with
             rules += [add_step_effects, plan_catch_ups, check_storage_formats, plan_revocations]
+            rules += [exempt_running_nodes, check_missing_nodes]
     reviews: list[Rule] = [check_deploy_permissions, check_missing_addresses] if command.scope == "execution" else []
-    reviews += [check_gateway_node_ports, check_dns_credentials, check_admission, _add_repairs]
+    reviews += [check_gateway_node_ports, check_dns_credentials, check_admission, _add_repairs, require_useful_run]
     return _apply_rules(proposal, [*rules, *map(_skip_if_refused, reviews), _finish])
 
 
@@ -70,7 +73,8 @@ def _skip_if_refused(rule: Rule) -> Rule:
 
 
 def _warn_about_skipped(proposal: Proposal) -> Proposal:
-    names = dict.fromkeys(str(step.organization) for step in proposal.plan.steps if step.id in proposal.skipped)
+    skipped = dict.fromkeys(str(step.organization) for step in proposal.plan.steps if step.id in proposal.skipped)
+    names = [name for name in skipped if name not in proposal.pending]
     if not names:
         return proposal
     text = f"This run skips {', '.join(names)}, where a deployment without --as would make changes."

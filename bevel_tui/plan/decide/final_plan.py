@@ -21,6 +21,7 @@ from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.plan.decide import auto_domains, cluster_rules, lost_keys
+from bevel_tui.plan.decide.absence.missed_changes import find_last_states, restore_last_steps
 from bevel_tui.plan.decide.destructive_changes import list_moved, starts_new_ledger
 from bevel_tui.plan.decide.dropped_nodes import find_uninstalled_nodes
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps, list_added_steps
@@ -200,13 +201,17 @@ def _plan_existing_network(proposal: Proposal, recorded_state: RecordedState) ->
             update_step_progress(recorded, recorded_steps, running), applied=recorded_state.applied
         )
     former_steps = recorded_steps if attempted is None else _plan_applied(command, recorded_state).steps
+    last_states = find_last_states(proposal, recorded_state)
+    former_steps = restore_last_steps(recorded_state, former_steps, last_states, partial(_plan_applied, command))
     if command.goal.uses_data and attempted is None:
         recorded_state = replace(
             recorded_state, created=recorded_state.created | lost_keys.find_bound_by_genesis(proposal, recorded_state)
         )
-    if command.goal.runs_preset:
+    # only the confirmations in all clusters show whether an interrupted joint change took effect
+    if command.goal.runs_preset and not (command.away and recorded_state.describe_joint_change()):
         read_height = partial(running.answer, ChainHeight(recorded_state.deployed, former_steps))
         recorded_state = recorded_state.observe(proposal.network, running.time, running.get_if_connected, read_height)
+    if command.goal.runs_preset:
         recorded_state = replace(recorded_state, leaving=_find_leaving_signers(proposal, recorded_state, former_steps))
         uninstalled = find_uninstalled_nodes(proposal, recorded_state, former_steps)
         recorded_state = replace(recorded_state, uninstalled=uninstalled)
@@ -287,7 +292,7 @@ def _find_attempted_network(running: ObservedState, recorded_state: RecordedStat
 
     After such a run, `recorded_state.applied` is the preset from before it.
     """
-    inventories = (stored.last_inventory for stored in running.records.values())
+    inventories = (stored.last_inventory for stored in stored_records.select_current(running.records.values()))
     data = next((data for data in inventories if stored_records.LEAVING_KEY in data), None)
     if data is None:
         return None
@@ -329,8 +334,10 @@ def _list_effects(proposal: Proposal, recorded_state: RecordedState) -> tuple[Ef
 
 
 def _list_closing(proposal: Proposal) -> set[str]:
-    own_names = {each.name for each in proposal.network.organizations if each.managed}
-    return own_names.difference(proposal.command.left_alone) if proposal.command.close else set()
+    """Return the organizations that `close` applies to. One whose cluster is silent is closed when it returns."""
+    command = proposal.command
+    own = [each for each in proposal.network.organizations if each.managed and command.close]
+    return {each.name for each in own if each.cluster in command.silent or not proposal.is_absent(each.name)}
 
 
 def _plan_next_state(proposal: Proposal, recorded_state: RecordedState) -> Proposal:
@@ -338,7 +345,7 @@ def _plan_next_state(proposal: Proposal, recorded_state: RecordedState) -> Propo
     taken_ports = proposal.shared.list_used_ports()
     if starts_new_ledger(proposal.effects) and GENESIS in proposal.command.allowed:
         network = resolve_defaults(network, founding=network)
-        new_record = RecordedState.of(network, taken_ports)
+        new_record = replace(RecordedState.of(network, taken_ports), generation=recorded_state.generation)
     else:
         rebuilt = list_moved(proposal.effects) | {loss.organization for loss in _list_replaced(proposal)}
         new_record = recorded_state.after(network, taken_ports)

@@ -9,9 +9,11 @@ from typing import Literal, NamedTuple
 from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.node_effects import NodeChange
+from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.absence.absence_errors import explain_absence
 from bevel_tui.plan.decide.decision import Decision, ReturningNodes
 from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import PREFIX, RemovalSteps, list_added_steps
@@ -103,6 +105,8 @@ class Command:
     left_alone: tuple[str, ...] = ()
     #: the clusters of absent organizations that cannot be used, each with the reason
     away: Mapping[str, BevelError] = field(default_factory=dict, kw_only=True, compare=False)
+    #: the clusters in `away` that the user has selected, but that do not respond
+    silent: frozenset[str] = field(default=frozenset(), kw_only=True)
     #: the effects that the user confirmed; None accepts everything
     shown: ShownEffects | None = field(default=None, kw_only=True)
     purge: bool = False
@@ -182,6 +186,12 @@ class Proposal:
     decisions: Mapping[str, Decision] = field(default_factory=dict, repr=False)
     #: the IDs of the steps that would change something, but whose organizations are excluded by ``--as``
     skipped: frozenset[str] = frozenset()
+    #: the IDs of the steps that each absent organization still has to perform after the run
+    pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    #: by step ID, the effects that refuse the run if that step has anything to change
+    step_needs: Mapping[str, tuple[Effect, ...]] = field(default_factory=dict)
+    #: the IDs of the nodes that the stop rule must not hold back, because their pods stay or the user accepts a pause
+    unguarded_ids: frozenset[str] = frozenset()
     returning: ReturningNodes = field(default_factory=ReturningNodes)
     #: the peers that catch up on channels with private data, by step ID
     catch_ups: Mapping[str, CatchUp] = field(default_factory=dict)
@@ -202,6 +212,13 @@ class Proposal:
     def own_organizations(self) -> Sequence[Organization]:
         """This operator's organizations in the connected clusters."""
         return self.running.select_own(self.network)
+
+    @property
+    def reachable_network(self) -> Network:
+        """The network as the steps and checks treat it: an organization whose cluster is away is not managed."""
+        if not self.command.away:
+            return self.network
+        return seen_by(self.network, (organization.name for organization in self.own_organizations))
 
     @property
     def installed_steps(self) -> tuple[Step, ...]:
@@ -241,7 +258,10 @@ class Proposal:
     @property
     def error(self) -> BevelError | None:
         """An error that explains why the command is refused, or None if it may be executed."""
-        return self.conflict or loss_gate.make_error(self.refusals) or self.rejection
+        refusal = loss_gate.make_error(self.refusals)
+        if refusal is not None and self.command.away:
+            refusal = explain_absence(refusal, self.refusals, self.network, self.command.away)
+        return self.conflict or refusal or self.rejection
 
     def list_established_ids(self) -> set[str]:
         """Return the IDs of the steps that a complete deployment has carried out, except those that are removed now."""

@@ -15,7 +15,6 @@ from typing import NamedTuple
 from bevel_tui.network.membership import list_memberships, needs_ledger_lists
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.plan.decide.destructive_changes import is_harmless
 from bevel_tui.plan.decide.joined_validators import list_lost_validators
 from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
@@ -24,6 +23,7 @@ from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, pair_each
 from bevel_tui.plan.observed.other_clusters import observe_other_cluster
 from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.absence import make_need
 from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST, Member, Membership
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -31,7 +31,6 @@ from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.steps import Step
 from bevel_tui.records.text.enumerations import join_names
 
 #: the `Effect.code` for a ledger service that has no quorum after the run
@@ -45,18 +44,15 @@ class Presence(NamedTuple):
     releases: Collection[str] | None
 
 
-def list_partial_changes(proposal: Proposal, removed: Iterable[Step]) -> list[Effect]:
-    """Return an effect if the run makes a change that needs all organizations, but includes only some.
-
-    `removed` holds the steps that the run removes.
-    """
-    left_alone = proposal.command.left_alone
+def list_partial_changes(proposal: Proposal) -> list[Effect]:
+    """Return effects if the run makes a change that needs all organizations, but includes only some."""
     others = proposal.other_names
     if not others or any(effect.kind in {"found", "never"} for effect in proposal.effects):
         return []
     change = "" if proposal.new_record is None else proposal.new_record.describe_joint_change()
-    if not change and left_alone and any(step.organization in left_alone or not is_harmless(step) for step in removed):
-        change = "the removal of nodes"  # all organizations must vote on it or sign it
+    if change and proposal.command.away:
+        reason = f"all organizations must make {change} together, and a node that misses it leaves the chain"
+        return [make_need(name, reason) for name in proposal.command.left_alone]
     words = {"network": proposal.network.name, "others": join_names(others)}
     return [Effect(action="change-part", subject=change, words=words)] if change else []
 
@@ -171,6 +167,8 @@ def _observe_cluster(proposal: Proposal, recorded_state: PermanentFacts, cluster
     running = proposal.running
     if cluster in running.clusters:
         return running
+    if cluster in proposal.command.away:
+        return None
     is_listed = any(each.name == cluster for each in proposal.network.clusters)
     namespaces = tuple(
         namespace_of(recorded_state.applied, o) for o in recorded_state.applied.organizations if o.cluster == cluster

@@ -16,7 +16,7 @@ nodes, without voting.
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
@@ -53,17 +53,20 @@ _LIST_METHODS = {
 _DOWNLOAD_SECONDS = 600
 
 
-def plan_membership(network: Network, peak_validator_counts: Mapping[str, int], repeated_votes: int) -> list[Step]:
+def plan_membership(
+    network: Network, peak_validator_counts: Mapping[str, int], repeated_votes: int, absent: Collection[str] = ()
+) -> list[Step]:
     """Plan the announcement and admission steps of all organizations.
 
     `peak_validator_counts` maps each organization to the highest number of validators it has ever had. It is empty as
-    long as all validators are in the genesis. `repeated_votes` is that of the `BesuHistory`.
+    long as all validators are in the genesis. `repeated_votes` is that of the `BesuHistory`. No step waits for the
+    `absent` organizations' votes.
     """
     steps: list[Step] = []
     if read_settings(network).node_allowlist:
-        steps += _AdmissionRound(network, "nodes", peak_validator_counts).plan()
+        steps += _AdmissionRound(network, "nodes", peak_validator_counts, absent=absent).plan()
     if peak_validator_counts:
-        steps += _AdmissionRound(network, "validators", peak_validator_counts, repeated_votes).plan()
+        steps += _AdmissionRound(network, "validators", peak_validator_counts, repeated_votes, absent).plan()
     return steps
 
 
@@ -75,6 +78,7 @@ class _AdmissionRound:
     subject: Literal["nodes", "validators"]
     peak_validator_counts: Mapping[str, int]
     repeated_votes: int = 0
+    absent: Collection[str] = ()
 
     def plan(self) -> list[Step]:
         deployed = [organization for organization in self.network.organizations if organization.state == "new"]
@@ -98,9 +102,9 @@ class _AdmissionRound:
         """Return the admission steps, changed so that they only wait for their Jobs where necessary."""
         if all(organization.managed for organization in organizations):
             # Only the last step waits for the votes, so that other tools can install the releases sequentially.
-            first, *others = admissions
-            last = replace(first, needs=(*first.needs, *(step.id for step in others)))
-            return [*map(without_wait, others), last]
+            first, *others = sorted(admissions, key=lambda step: step.organization in self.absent)
+            voting_ids = [step.id for step in others if step.organization not in self.absent]
+            return [*map(without_wait, others), replace(first, needs=(*first.needs, *voting_ids))]
         # Other operators vote whenever they deploy, so only wait where a validator must be voted out before it is
         # uninstalled.
         return [

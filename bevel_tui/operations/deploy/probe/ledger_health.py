@@ -91,7 +91,9 @@ async def check_ledger_health(
 
 def _has_missing_operator(proposal: Proposal, health: Health) -> bool:
     """Return whether another operator may not have deployed its nodes yet, which is no failure of this deployment."""
-    others = {organization.name for organization in proposal.network.organizations if not organization.managed}
+    others = {
+        organization.name for organization in proposal.reachable_network.organizations if not organization.managed
+    }
     # Nothing shows whether their chaincode servers run.
     nodes = [one.node for one in health.nodes if one.node.organization in others and one.node.role != "chaincode"]
     return bool(others) and not (nodes and all(health.verdict.find(node).code == "working" for node in nodes))
@@ -176,7 +178,7 @@ async def _read_snapshot(
     proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult], *, holds_lease: bool
 ) -> Snapshot:
     clients = _list_clients(clusters)
-    network = proposal.network
+    network = proposal.reachable_network
     plan = proposal.plan
     recorded_state = proposal.new_state or proposal.former_state
     facts = describe_network(network, dump(network), plan, recorded_state)

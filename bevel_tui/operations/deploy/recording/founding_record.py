@@ -20,6 +20,7 @@ from bevel_tui.network.model import Organization
 from bevel_tui.operations.deploy.recording import mark_volumes
 from bevel_tui.operations.deploy.run.network_records import FoundingRecord, make_founding_document, write_records
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.decide.absence.needed_organizations import can_change_records
 from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import list_home_clusters
@@ -46,16 +47,25 @@ def build_initial_record(proposal: Proposal, running: ObservedState, *, is_chang
     if state is None:
         return FoundingRecord(None)
     if not is_changing:
-        state = _add_created(proposal, state, running)
+        state = _add_created(proposal, state, running).keep_pending(proposal.pending)
     changing_names = {step.organization for step in proposal.removals.early}
     changing_names |= {loss.organization for loss in proposal.losses}
     all_keys = _take_fingerprints(proposal, state, running)
     keys = {name: fingerprint for name, fingerprint in all_keys.items() if name not in changing_names}
     if previous is not None and previous.is_complete:
         is_same = previous.applied.model_dump() == state.applied.model_dump() and to_data(previous) == to_data(state)
+        is_same = is_same and state.pending.keys() == proposal.pending.keys() and not _supersedes_records(proposal)
         if is_same or not is_changing:  # the run only repairs or checks a complete deployment
             return FoundingRecord(state, keys)
+    if _supersedes_records(proposal):
+        # With the time, the number also exceeds that of a run which was killed before it reached these clusters.
+        state = replace(state, generation=max(state.generation + 1, int(running.time)))
     return FoundingRecord(state.as_begun(previous, was_deployed=proposal.was_deployed), keys)
+
+
+def _supersedes_records(proposal: Proposal) -> bool:
+    """Return whether the records that the run writes must win over those in the clusters that are away."""
+    return bool(proposal.command.away) and can_change_records(proposal)
 
 
 def build_final_record(
@@ -65,6 +75,8 @@ def build_final_record(
     if begun.state is None:
         return begun
     state = _add_created(proposal, begun.state, running)
+    if is_complete:
+        state = state.keep_pending(proposal.pending)
     if not state.is_complete:
         with contextlib.suppress(BevelError):  # on failure, the next run settles the record
             settled = update_step_progress(

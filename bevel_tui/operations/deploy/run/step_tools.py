@@ -93,7 +93,7 @@ async def open_tools(
                 secrets=resolve_secrets(plan),
                 driver=await backends.driver(options, environment_without_secrets(plan.steps)),
                 charts=backends.charts(network, options, clusters),
-                reach=backends.reach(network, options),
+                reach=backends.reach(proposal.reachable_network, options),
                 inbox=await _open_inbox(plan, clusters),
                 watcher=watcher,
                 folder=folder,

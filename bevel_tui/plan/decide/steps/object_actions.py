@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 
+from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_file, is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, Decision, will_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.gateway_service import find_gateway_service, find_missing_names
@@ -120,15 +121,23 @@ def read_followed_files(proposal: Proposal, step: ReleaseStep) -> dict[str, byte
     for handoff in _list_handoffs_into(proposal, step):
         if handoff.policy != "follow" or handoff.target_file is None:
             continue
-        source = _read_source(proposal.running, handoff)
-        if source is None:
+        content = _read_file(proposal, handoff)
+        if content is None:
             return None
-        try:
-            private = list_private_keys(proposal.plan.steps, handoff.source, handoff.cluster)
-            files[handoff.target_file] = extract(handoff, source, private).content
-        except BevelError:
-            return None
+        files[handoff.target_file] = content
     return files
+
+
+def _read_file(proposal: Proposal, handoff: HandoffStep) -> bytes | None:
+    if is_sender_away(proposal, handoff):
+        return find_stored_file(proposal, handoff)
+    source = _read_source(proposal.running, handoff)
+    if source is None:
+        return None
+    try:
+        return extract(handoff, source, list_private_keys(proposal.plan.steps, handoff.source, handoff.cluster)).content
+    except BevelError:
+        return None
 
 
 def defer_for_sources(

@@ -29,6 +29,7 @@ def plan_revocations(proposal: Proposal) -> Proposal:
     running = proposal.running
     organizations = [] if proposal.former_state is None else list_own_organizations(proposal.network, running)
     organizations = [org for org in organizations if org.organization.state == "new"]
+    organizations = [org for org in organizations if not proposal.is_absent(org.organization.name)]
     records = pair_each(lambda org: user_states.find_record(org, running), organizations)
     _refuse_malformed_revocations(proposal, [org.organization.name for org in organizations])
     guarded_names = {effect.name for effect in proposal.effects if effect.is_guarded}

@@ -1,0 +1,26 @@
+"""Read the state of each node in each of a network's services, once and without waiting for any node."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.nodes.node_states import NodeReader
+from bevel_tui.diagnosis.health.stop_states import select_states
+from bevel_tui.network.model import Network
+from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.network.stop_rule import State
+from bevel_tui.platforms.common.quorums import LedgerNode, Service
+from bevel_tui.records.steps import Step
+
+
+async def read_service_states(
+    network: Network, steps: Sequence[Step], clusters: Mapping[str, ConnectedCluster]
+) -> dict[Service, dict[LedgerNode, State]]:
+    """Return the judge's states for the nodes whose releases are among `steps`."""
+    reader = NodeReader(network, steps, clusters)
+    services = list_services(network)
+    health = await reader.judge_nodes(
+        [node for node in list_ledger_nodes(network) if node.id in reader.steps], services
+    )
+    return {service: select_states(health, service) for service in services}

@@ -1,0 +1,77 @@
+"""Connect to the clusters of a deployment, and find out which of this operator's organizations are absent."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from functools import partial
+from typing import NamedTuple
+
+from bevel_tui.clusters.connect_clusters import (
+    Connect,
+    close_connections,
+    cluster_error,
+    connect_all,
+    connect_each,
+    connect_responding,
+)
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.clusters.read_answers import start_observation
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.propose import list_used_clusters
+from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.plan.observed import operators
+from bevel_tui.plan.observed.stored_records import inventory_ref
+from bevel_tui.plan.ownership import list_own_clusters
+from bevel_tui.records.errors import BevelError
+
+
+class Attendance(NamedTuple):
+    """The network with all of this operator's organizations managed, the command with the absent ones, and the clusters."""
+
+    network: Network
+    command: Command
+    clusters: dict[str, ConnectedCluster]
+
+
+async def connect_present(network: Network, command: Command, kubeconfig: str | None, connect: Connect) -> Attendance:
+    """Connect to every cluster of this operator that can be used. The caller closes them. Raises BevelError.
+
+    A selected cluster may only fail by not responding. One that ``--as`` leaves out may fail for any reason.
+    """
+    names = list_used_clusters(network, command)
+    if command.plan is not None or command.sets_owner:
+        return Attendance(network, command, await connect_all(network, names, kubeconfig, connect))
+    selected = {one.cluster for one in network.organizations if one.managed and one.name not in command.left_alone}
+    clusters, silent = await connect_responding(network, names & selected, kubeconfig, connect)
+    try:
+        running = start_observation(network, clusters)
+        network, left_out = await evaluate(partial(operators.include_own, network), running, clusters)
+        others = list_own_clusters(network).difference(selected, command.forgotten)
+        opened, unusable = await connect_each(network, others, kubeconfig, connect)
+        clusters |= opened
+        for name, access in opened.items():
+            if error := await _find_read_error(access, network):
+                unusable[name] = error
+                await close_connections([clusters.pop(name)])
+    except BaseException:
+        await close_connections(clusters.values())
+        raise
+    away = silent | unusable
+    absent = {
+        *command.left_alone,
+        *left_out,
+        *(o.name for o in network.organizations if o.managed and o.cluster in away),
+    }
+    command = replace(command, left_alone=tuple(sorted(absent)), away=away, silent=frozenset(silent))
+    ordered = {cluster.name: clusters[cluster.name] for cluster in network.clusters if cluster.name in clusters}
+    return Attendance(network, command, ordered)
+
+
+async def _find_read_error(access: ConnectedCluster, network: Network) -> BevelError | None:
+    try:
+        await access.client.get(inventory_ref(network.name))
+    except ApiError as error:
+        return cluster_error(access.client, error)
+    return None

@@ -1,0 +1,251 @@
+"""Decide what a deployment can do without the absent organizations, and refuse the rest before the first change.
+
+Most needs follow from the plan's graph, so they hold for every ledger and every kind of edit. A platform adds those that
+only its ledger knows, such as signatures and votes (see `platforms.common.absence`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from bevel_tui.network.services import list_services
+from bevel_tui.plan.corrections import has_only_jobs
+from bevel_tui.plan.decide.absence.absent_steps import (
+    find_holder,
+    is_absent_step,
+    list_changed_steps,
+    unschedule_absent_steps,
+)
+from bevel_tui.plan.decide.absence.missed_changes import name_pending_steps, record_pending_steps
+from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_file, is_sender_away
+from bevel_tui.plan.decide.decision import NOTHING, may_change
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.observed.observed_state import select_each
+from bevel_tui.plan.ownership import facts_of
+from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.platforms.common.absence import make_need
+from bevel_tui.platforms.common.quorums import Service
+from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, Effect
+from bevel_tui.records.steps import DnsStep, HandoffStep, ReleaseStep, Step
+from bevel_tui.records.text.enumerations import join_names
+
+#: the keys of chart values that say where and with which tools a Job runs, but not what it does
+_JOB_SETTINGS = frozenset({"image", "images", "podPolicy", "placement", "version"})
+
+
+def leave_out_absent(proposal: Proposal) -> Proposal:
+    """Leave the absent organizations' steps pending, and add an effect for each change that cannot wait for them."""
+    command = proposal.command
+    is_catching_up = proposal.former_record is not None and bool(proposal.former_record.pending)
+    if command.plan is not None or not (command.left_alone or is_catching_up):
+        return proposal
+    removals = proposal.removals
+    deferred = [step for step in removals.steps if is_absent_step(command, step)]
+    needs = [
+        *_list_founding_needs(proposal),
+        *_list_removal_needs(proposal, deferred),
+        *_list_revocation_needs(proposal),
+        *_list_quorum_needs(proposal),
+        *_list_record_needs(proposal),
+    ]
+    proposal = record_pending_steps(proposal, deferred)
+    steps = unschedule_absent_steps(command, proposal.plan.steps, proposal.former_steps)
+    return replace(
+        proposal,
+        plan=replace(proposal.plan, steps=steps),
+        removals=replace(removals, early=_drop(removals.early, deferred), late=_drop(removals.late, deferred)),
+        effects=(*proposal.effects, *needs),
+        step_needs=_map_step_needs(proposal),
+    )
+
+
+def _drop(removals: Sequence[Step], deferred: Sequence[Step]) -> tuple[Step, ...]:
+    deferred_ids = {step.id for step in deferred}
+    return tuple(step for step in removals if step.id not in deferred_ids)
+
+
+def _name_step(step: Step) -> str:
+    name = step.id.rpartition("/")[2]
+    return f"{step.organization}/{name}" if step.organization else step.id.removeprefix(PREFIX)
+
+
+def _list_away_names(proposal: Proposal) -> list[str]:
+    return [one.name for one in proposal.network.organizations if one.managed and one.cluster in proposal.command.away]
+
+
+def _list_founding_needs(proposal: Proposal) -> Iterator[Effect]:
+    facts = proposal.former_state
+    has_run = facts is not None and (facts.is_complete or facts.completed is not None or proposal.was_deployed)
+    known = {one.name for one in facts.applied.organizations} if facts else set()
+    for organization in proposal.network.organizations:
+        if organization.cluster in proposal.command.silent and organization.managed and not has_run:
+            yield make_need(organization.name, "the network's first deployment has not finished")
+        elif facts is not None and proposal.is_absent(organization.name) and organization.name not in known:
+            yield make_need(organization.name, "it joins the network with this change")
+
+
+def _list_removal_needs(proposal: Proposal, removals: Sequence[Step]) -> Iterator[Effect]:
+    """Yield a need for each organization that would lose data, or that nobody would clean up after."""
+    network = proposal.former_state.applied if proposal.former_state else proposal.network
+    staying = {one.name for one in proposal.network.organizations}
+    names: dict[str, list[str]] = {}
+    for step in select_releases(removals):
+        holder = find_holder(network, step)
+        has_data = step.origin == "ledger" and list_rendered(step, "StatefulSet", "PersistentVolumeClaim")
+        if holder is not None and (has_data or holder not in staying):
+            names.setdefault(holder, []).append(step.release)
+    for holder, releases in names.items():
+        yield make_need(holder, f"this change removes its {join_names(releases, most=3)}")
+
+
+def _list_revocation_needs(proposal: Proposal) -> Iterator[Effect]:
+    """Yield a need for each revocation, because a revoked key must not keep working until a cluster returns."""
+    consents = {*proposal.command.allowed, *(effect.name for effect in proposal.effects if effect.is_guarded)}
+    for name in proposal.command.left_alone:
+        prefixes = tuple(f"{kind}{name}/" for kind in (USER, IDENTITY, CERTIFICATE))
+        if any(consent.startswith(prefixes) for consent in consents):
+            yield make_need(name, "only its CA can revoke its certificates")
+
+
+def _list_quorum_needs(proposal: Proposal) -> Iterator[Effect]:
+    """Yield a need if the voters change, and those that are present are not a quorum both before and afterwards."""
+    if proposal.former_state is None:
+        return
+    former = {one.channel: one for one in list_services(proposal.former_state.deployed) if one.kind == "consensus"}
+    for service in list_services(proposal.network):
+        if service.kind != "consensus" or service.channel not in former:
+            continue
+        former_ids = {node.id for node in former[service.channel].quorum.list_nodes()}
+        voters = list(service.quorum.list_nodes())
+        for node in voters:
+            if proposal.is_absent(node.organization) and node.id not in former_ids:
+                yield make_need(node.organization, f"this change adds its {node.role} {node.release}")
+        if former_ids != {node.id for node in voters}:
+            yield from _require_quorum(proposal, former[service.channel]) or _require_quorum(proposal, service)
+
+
+def _require_quorum(proposal: Proposal, service: Service) -> list[Effect]:
+    voters = list(service.quorum.list_nodes())
+    present = [node for node in voters if not proposal.is_absent(node.organization)]
+    if service.quorum.is_met(present):
+        return []
+    needed = f"{service.quorum.needed} of {len(voters)} {voters[0].role}s"
+    reason = f"{service.name} needs {needed} for this change, and only {len(present)} would be present"
+    return [make_need(name, reason) for name in dict.fromkeys(one.organization for one in voters if one not in present)]
+
+
+def can_change_records(proposal: Proposal) -> bool:
+    """Return whether the run is certain to have seen the newest records, and to hold a Lease that any other run needs.
+
+    That takes more than half of this operator's clusters, or exactly half including the first one.
+    """
+    former = proposal.former_state.applied if proposal.former_state else proposal.network
+    known = {cluster.name for cluster in former.clusters}
+    own = [one.cluster for one in proposal.network.organizations if one.managed and one.cluster in known]
+    away_count = len(set(own) & proposal.command.away.keys())
+    surplus = len(set(own)) - 2 * away_count
+    return not away_count or surplus > 0 or (surplus == 0 and own[0] not in proposal.command.away)
+
+
+def _list_record_needs(proposal: Proposal) -> Iterator[Effect]:
+    facts = proposal.former_state
+    if facts is None or can_change_records(proposal):
+        return
+    present = [step for step in proposal.plan.steps if step.managed and not is_absent_step(proposal.command, step)]
+    if proposal.removals.steps or list_changed_steps(present, proposal.former_steps):
+        reason = "too few of your clusters respond to rule out that another run has changed the network"
+        yield from (make_need(name, reason) for name in _list_away_names(proposal))
+
+
+def _map_step_needs(proposal: Proposal) -> dict[str, tuple[Effect, ...]]:
+    """Return the needs that apply to each present step if it turns out to change something."""
+    plan = proposal.plan
+    former = {step.id: step for step in proposal.former_steps}
+    pending_ids = {step_id for step_ids in proposal.pending.values() for step_id in step_ids}
+    needs: dict[str, list[Effect]] = {}
+    for step in plan.steps if pending_ids else ():
+        if not step.managed or is_absent_step(proposal.command, step) or step.kind in ("check", "handoff"):
+            continue
+        for earlier in _list_inputs(proposal, step):
+            if earlier.id in pending_ids and _needs_result(step, earlier, former.get(earlier.id)):
+                reason = f"{_name_step(step)} has to wait for {_name_step(earlier)}"
+                needs.setdefault(step.id, []).append(make_need(str(find_holder(proposal.network, earlier)), reason))
+    for fact, releases in facts_of(plan.steps, proposal.command.away).items():
+        for name in (one.name for one in proposal.network.organizations if one.cluster == fact.cluster):
+            for step in releases:
+                reason = f"{_name_step(step)} needs the address of cluster {fact.cluster}"
+                needs.setdefault(step.id, []).append(make_need(name, reason))
+    return {step_id: tuple(effects) for step_id, effects in needs.items()}
+
+
+def _list_inputs(proposal: Proposal, step: Step) -> list[Step]:
+    """Return the steps that a step depends on directly, or receives material from."""
+    inputs = []
+    for need in map(proposal.plan.step, step.needs):
+        inputs += _list_inputs(proposal, need) if isinstance(need, HandoffStep) else [need]
+    return inputs
+
+
+def _needs_result(step: Step, earlier: Step, former: Step | None) -> bool:
+    """Return whether a step needs what a pending step would produce, and not just what that step already has."""
+    if isinstance(step, ReleaseStep) and isinstance(earlier, ReleaseStep) and step.lane and step.lane == earlier.lane:
+        return False
+    if former is None:
+        return True
+    if isinstance(earlier, ReleaseStep) and isinstance(former, ReleaseStep):
+        return has_only_jobs(earlier) and _drop_job_settings(earlier.values) != _drop_job_settings(former.values)
+    return not isinstance(earlier, DnsStep)
+
+
+def _drop_job_settings(values: object) -> object:
+    if not isinstance(values, Mapping):
+        return values
+    kept = {key: _drop_job_settings(value) for key, value in values.items() if key not in _JOB_SETTINGS}
+    return {key: value for key, value in kept.items() if value != {}}
+
+
+def require_step_needs(proposal: Proposal) -> Proposal:
+    """Refuse the run if a step that changes something depends on an absent organization."""
+    if not proposal.command.left_alone:
+        return proposal
+    changing_ids = {step_id for step_id, decision in proposal.decisions.items() if may_change(decision)}
+    needs = [need for step_id, own in proposal.step_needs.items() if step_id in changing_ids for need in own]
+    handoffs = [
+        step for step in proposal.plan.steps if isinstance(step, HandoffStep) and is_sender_away(proposal, step)
+    ]
+    for step in select_each(lambda handoff: _is_unavailable(proposal, handoff), handoffs):
+        reason = f"no other cluster has a copy of its {step.source.kind} {step.source.name}"
+        needs.append(make_need(str(step.organization), reason))
+    return proposal.evaluate({need.organization: need for need in reversed(needs)}.values())
+
+
+def _is_unavailable(proposal: Proposal, step: HandoffStep) -> bool:
+    """Return whether the run needs a handoff's material, but cannot get it without the sender."""
+    if step.target_object is not None:
+        dependants = [proposal.decisions.get(step_id, NOTHING) for step_id in proposal.plan.dependants(step.id)]
+        return any(map(may_change, dependants)) and not proposal.running.get(step.target_cluster, step.target_object)
+    is_changing = may_change(proposal.decisions.get(str(step.target_step), NOTHING))
+    return is_changing and find_stored_file(proposal, step) is None
+
+
+def require_useful_run(proposal: Proposal) -> Proposal:
+    """Refuse the run if only the clusters that are away could have anything to do."""
+    command = proposal.command
+    facts = proposal.former_state
+    if not command.away or facts is None or proposal.error is not None:
+        return proposal
+    has_work = any(map(may_change, proposal.decisions.values())) or proposal.removed or proposal.repairs
+    if has_work or proposal.revoking or not facts.is_complete or proposal.running.pending_checks:
+        return proposal
+    needs = []
+    for name in _list_away_names(proposal):
+        step_ids = proposal.pending.get(name, ())
+        is_silent = any(one.name == name and one.cluster in command.silent for one in proposal.network.organizations)
+        is_recorded = step_ids == facts.pending.get(name, ())
+        if step_ids and (not is_recorded or (is_silent and command.scope == "execution")):
+            needs.append(make_need(name, f"only it has changes to make: {name_pending_steps(step_ids)}"))
+        elif is_silent and not proposal.pending:
+            needs.append(make_need(name, "the other organizations have nothing to change"))
+    return proposal.evaluate(needs)
