@@ -241,10 +241,14 @@ def test_an_omitted_setting_that_stays_is_named():
 # ---------------------------------------------------------------- a part of the network
 
 
-@pytest.mark.parametrize("edit", [chain(evm_version="cancun"), chain((1, 0))], ids=["rules", "removal"])
-def test_one_organization_cannot_finish_a_joint_change(edit):
+@pytest.mark.parametrize(
+    ("edit", "code"),
+    [(chain(evm_version="cancun"), "change-part"), (chain((1, 0)), "organization-needed")],
+    ids=["rules", "removal"],
+)
+def test_one_organization_cannot_finish_a_joint_change(edit, code):
     world, allowed = Chain(chain(**LONDON)), ("validator-buyer-1",)
-    assert list_refused(world.propose(edit, allowed=allowed, left_alone=("buyer",))) == ["change-part"]
+    assert set(list_refused(world.propose(edit, allowed=allowed, left_alone=("buyer",)))) == {code}
     assert world.propose(edit, allowed=allowed).error is None
 
 

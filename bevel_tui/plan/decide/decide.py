@@ -22,6 +22,7 @@ from bevel_tui.plan.decide import (
 )
 from bevel_tui.plan.decide.absence.needed_organizations import leave_out_absent
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
+from bevel_tui.plan.decide.departures.review_departures import review_departures
 from bevel_tui.plan.decide.dropped_nodes import warn_about_dropped_nodes
 from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.forked_ledger import list_additions_to_forks
@@ -101,6 +102,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
     proposal = replace(proposal, effects=(*proposal.effects, *list_replaced_validators(proposal)))
     proposal = replace(proposal, effects=(*proposal.effects, *warn_about_dropped_nodes(proposal, present)))
     proposal = replace(proposal, effects=(*proposal.effects, *warn_about_critical_clusters(proposal)))
+    proposal = review_departures(proposal, present)
     effects = [
         *network_state.list_state_effects(proposal),
         Effect(action="use-data", steps=tuple(step.id for step in proposal.plan.steps)),

@@ -219,7 +219,7 @@ def _plan_existing_network(proposal: Proposal, recorded_state: RecordedState) ->
     proposal = replace(
         proposal,
         former_record=recorded_state,
-        former_steps=cluster_rules.exclude_clusters(former_steps, command.forgotten),
+        former_steps=cluster_rules.mark_gone(former_steps, command.forgotten),
         losses=lost_keys.find_losses(proposal, recorded_state, former_steps) if command.goal.uses_data else (),
         was_deployed=command.goal.runs_preset and lost_keys.is_deployed(running, former_steps),
     )

@@ -17,6 +17,7 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.joined_validators import list_lost_validators
 from bevel_tui.plan.decide.lost_keys import has_keys
+from bevel_tui.plan.decide.lost_redundancy import describe_stopped_voters
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.unknown_voters import list_possible_voters, list_unread_lists
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
@@ -122,7 +123,7 @@ def _warn_about_stopping_services(
         recorded_state, before, {node for node in before if node.organization not in leaving}
     )
     if not services:
-        return []
+        return describe_stopped_voters(recorded_state.applied, before, leaving)
     own = join_names(name for name in presence if name in leaving)
     remaining = [name for name in presence if presence[name].has_keys and name not in leaving]
     lasting = {node for node in nodes if node.organization in remaining}

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
+from bevel_tui.plan.policy_chart import list_admitted_namespaces
 from bevel_tui.records.errors import EXIT, ExitCode
 from bevel_tui.records.events import EndpointSummary, PlannedStep, RunOutcome
 from bevel_tui.records.steps import CheckStep, ReleaseStep, Step
@@ -98,6 +99,7 @@ def list_endpoints(
 
     `hosts` maps endpoint IDs to their actual addresses, and `roles` maps step IDs to node roles.
     """
+    steps = tuple(steps)
     releases = [step for step in steps if isinstance(step, ReleaseStep) and step.endpoints]
     main_ids: dict[str | None, str] = {}
     for role in _CLIENT_FACING_ROLES:
@@ -113,6 +115,7 @@ def list_endpoints(
             exposed=endpoint.exposed,
             needs_token=endpoint.token is not None,
             is_main=endpoint.id in main_ids.values(),
+            admitted_namespaces=list_admitted_namespaces(steps, endpoint),
         )
         for step in releases
         for endpoint in step.endpoints
