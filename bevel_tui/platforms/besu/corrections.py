@@ -12,6 +12,7 @@ from dataclasses import replace
 from itertools import pairwise
 
 from bevel_tui.platforms.besu import allowlist, versions
+from bevel_tui.platforms.besu.peer_limit import raise_peer_limit
 from bevel_tui.platforms.common.container_changes import ContainerChange, correct_containers, correct_root
 from bevel_tui.platforms.common.versions.version_facts import list_images
 from bevel_tui.platforms.ethereum import rpc_interfaces
@@ -89,7 +90,8 @@ def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera
     # only the layered pool has the balance check and accepts its option
     checks_balance = versions.requires_balance(versions.read_version(network)) and SEQUENCED_POOL not in step.patches
     needed_patches = (NO_BALANCE_CHECK,) if checks_balance else ()
-    return _add_patches(FREE_GAS, step, *needed_patches)
+    step = _add_patches(FREE_GAS, step, *needed_patches)
+    return raise_peer_limit(network, step, role)
 
 
 def correct_node_js(step: ReleaseStep) -> ReleaseStep:

@@ -32,7 +32,7 @@ from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import build_json_request
 
 MESH = "ledger-mesh"
-#: the maximum number of peers of a Besu node (besu-node, p2p.maxPeers); GoQuorum allows 50
+#: the lowest limit of peers that a node may have (besu-node, p2p.maxPeers); GoQuorum allows 50
 MAX_PEERS = 25
 PEERS_REQUEST = '{"jsonrpc":"2.0","id":1,"method":"admin_peers","params":[]}'
 

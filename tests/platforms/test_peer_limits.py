@@ -1,0 +1,58 @@
+"""Limits of peers follow a network's size, and a running node keeps its limit until its operator asks for more."""
+
+from __future__ import annotations
+
+import pytest
+
+from bevel_tui.network import rules
+from bevel_tui.plan.build import build
+from bevel_tui.plan.corrections import list_missing_corrections, list_revisions, revert_missing_corrections
+from bevel_tui.plan.step_queries import select_releases
+from tests.platforms.networks import besu, quorum
+
+
+def plan_validator(members, **fields):
+    organizations = [{"name": "north", "cluster": "east", "besu": {"validators": 1, "members": 0}}]
+    organizations += [{"name": f"org{i}", "cluster": "east", "besu": {"members": 1}} for i in range(members)]
+    clusters = [{"name": "east", "context": "east"}]
+    network = besu(organizations=organizations, gateway="none", clusters=clusters, **fields)
+    return next(step for step in select_releases(build(network).steps) if step.release == "validator-1")
+
+
+def read_limit(step):
+    return step.values["node"]["besu"]["p2p"].get("maxPeers", 25)
+
+
+@pytest.mark.parametrize(("members", "limit"), [(1, 100), (40, 100), (41, 250)])
+def test_new_node_has_room_for_half_as_many_nodes_again(members, limit):
+    assert read_limit(plan_validator(members)) == limit
+    assert 0.6 * limit >= 1.5 * members
+
+
+def test_growth_offers_the_next_limit_without_changing_a_running_node():
+    installed = plan_validator(40)
+    stored = list_revisions(installed)
+    grown = plan_validator(41)
+    assert revert_missing_corrections(grown, stored).values == installed.values
+    assert [correction.name for correction in list_missing_corrections(grown, stored)] == ["besu-max-peers-250"]
+
+
+@pytest.mark.parametrize(("members", "is_offered"), [(10, False), (11, True)])
+def test_node_of_an_earlier_version_keeps_its_limit(members, is_offered):
+    step = plan_validator(members)
+    stored = {name: revision for name, revision in list_revisions(step).items() if name != "besu-max-peers-100"}
+    assert read_limit(revert_missing_corrections(step, stored)) == 25
+    assert bool(list_missing_corrections(step, stored)) == is_offered
+
+
+def test_limit_in_the_preset_is_never_reverted():
+    step = plan_validator(1, pods={"roles": {"validator": {"values": {"node": {"besu": {"p2p": {"maxPeers": 100}}}}}}})
+    assert read_limit(revert_missing_corrections(step, {})) == 100
+
+
+@pytest.mark.parametrize(("members", "is_reported"), [(31, False), (32, True)])
+def test_large_goquorum_network_gets_a_warning(members, is_reported):
+    network = quorum(
+        organizations=[{"name": "north", "cluster": "east", "quorum": {"validators": 4, "members": members}}]
+    )
+    assert ("peers-many" in [problem.code for problem in rules.problems(network)]) == is_reported
