@@ -77,7 +77,7 @@ def command(
     if form == ALERT_RULES:
         write_alert_rules(network, _require_folder(output), force=force)
         return
-    _refuse_partners(network)
+    _check_partners(network)
     _require_domains(network)
     _compare_with_clusters(network)
     if form == "network-yaml":
@@ -98,14 +98,17 @@ def _require_folder(output: Path | None) -> Path:
     return output
 
 
-def _refuse_partners(network: Network) -> None:
+def _check_partners(network: Network) -> None:
+    """Print what the export leaves to do for partners. Raise BevelError(usage) if it cannot describe them."""
     from bevel_tui.network.stop_rule import make_sentence
     from bevel_tui.platforms.registry import platform
 
     effects = platform(network.platform.type).list_partner_effects(network, "export")
-    if effects:
-        remedy = "Manage this network with `bevel-tui deploy`."
-        raise BevelError(Code.USAGE, make_sentence(effects[0].reason), remedy=remedy)
+    for effect in effects:
+        if effect.kind != "note":
+            remedy = "Manage this network with `bevel-tui deploy`."
+            raise BevelError(Code.USAGE, make_sentence(effect.reason), remedy=remedy)
+        print_text(f"note: {effect.reason}.", err=True)
 
 
 def _refuse_adopted_organizations(network: Network) -> None:

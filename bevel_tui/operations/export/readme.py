@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.operations.export import argocd, prerequisites
 from bevel_tui.operations.export.handoffs import outgoing_file, slug
 from bevel_tui.operations.export.manual_steps import find_holds, list_manual_handoffs
 from bevel_tui.operations.export.releases import ExportPlan, ExportTarget, list_values_to_fill_in, release_folder
-from bevel_tui.platforms.registry import node_keys
+from bevel_tui.platforms.registry import node_keys, platform
 from bevel_tui.records.gateways.node_ports import describe_forwarding
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import AddressStep, DnsStep, HandoffStep, KeysStep
@@ -89,11 +90,24 @@ def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
         start,
         *_explain_handoffs(export_plan, target),
         *_explain_holds(export_plan, target),
+        *_explain_removals(export_plan),
         "## Check\n",
         f"{TITLES[engine]} does not test connections from outside the clusters. To test them, run bevel-tui with the same preset:\n",
         "    bevel-tui check --preset FILE\n",
     ]
     return "\n".join(parts)
+
+
+def _explain_removals(export_plan: ExportPlan) -> list[str]:
+    network = export_plan.network
+    effects = platform(network.platform.type).list_partner_effects(network, "export")
+    return [
+        "## If this replaces an earlier export\n",
+        "These files describe the preset as it is now, and remove nothing that you have deleted from it.\n",
+        "- Uninstall the releases that are no longer listed. Before you uninstall a node that votes, remove it from the ledger.",
+        *(f"- {make_sentence(effect.reason)}" for effect in effects),
+        "",
+    ]
 
 
 def _explain_ingress_health(export_plan: ExportPlan, target: ExportTarget) -> list[str]:

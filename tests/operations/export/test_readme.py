@@ -10,6 +10,8 @@ import yaml
 from bevel_tui.network.load import load
 from bevel_tui.operations.export.files import ExportTarget, render_texts
 from bevel_tui.plan.build import build
+from bevel_tui.platforms.besu.partners.external_nodes import MARK
+from tests.platforms.networks import besu
 
 
 def test_an_automated_sync_is_set_in_the_file_that_argocd_restores() -> None:
@@ -28,3 +30,9 @@ def test_argocd_gets_a_health_check_for_ingresses_without_an_address(preset, eng
     network = load(preset)
     files = {str(path): text for path, text in render_texts(network, build(network), ExportTarget(engine)).items()}
     assert ("resource.customizations.health.networking.k8s.io_Ingress" in files["README.md"]) == is_needed
+
+
+def test_readme_says_how_former_partners_leave_the_allowlist() -> None:
+    network = besu(platform={"node_allowlist": True})
+    readme = render_texts(network, build(network), ExportTarget("helmfile"))["README.md"]
+    assert f"`{MARK}`" in readme

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bevel_tui.platforms.besu.partners.external_nodes import MARK
+from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common.module_protocols import Occasion
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect, make_effect
@@ -19,6 +21,12 @@ _ON_OWN_CHAIN = {
 _ON_JOINED_CHAIN = {
     "purge": "the joined chain continues, but your enodes are lost, so its operators would have to admit new ones",
 }
+#: An export has the Job that updates the list only while the preset has external nodes.
+_FORMER_PARTNERS = (
+    "if an earlier export had `external_nodes`, those partners stay in the allowlist. "
+    f"In each organization's namespace, delete the entries that end in `{MARK}` from the ConfigMap besu-peers, and "
+    "restart the nodes one at a time"
+)
 
 
 def describe_occasion(network: Network, occasion: Occasion) -> Iterator[Effect]:
@@ -27,6 +35,8 @@ def describe_occasion(network: Network, occasion: Occasion) -> Iterator[Effect]:
     sentence = (_ON_JOINED_CHAIN if network.platform.joins_chain else _ON_OWN_CHAIN).get(occasion)
     if names and sentence:
         yield make_effect(f"external-nodes-{occasion}", names, sentence.format(names=names), "warning")
+    if occasion == "export" and not names and read_settings(network).node_allowlist:
+        yield make_effect("external-nodes-remain", network.name, _FORMER_PARTNERS)
 
 
 def is_ledger_compared(recorded_state: PermanentFacts) -> bool:
