@@ -59,6 +59,10 @@ class NotDeployedError(BevelError):
     """The network was not found in any readable context."""
 
 
+class KubeconfigUnusableError(NotDeployedError):
+    """The search could not start, because the kubeconfig or a given context is missing or invalid."""
+
+
 def find_deployed_network(
     name: str | None,
     contexts: Sequence[str],
@@ -78,7 +82,7 @@ def find_deployed_network(
     try:
         search = _search(name, contexts, kubeconfig, assigns_all=accepts_retired, is_quick=is_quick)
     except BevelError as error:
-        raise NotDeployedError(error.code, error.message, details=error.details, remedy=error.remedy) from None
+        raise KubeconfigUnusableError(error.code, error.message, details=error.details, remedy=error.remedy) from None
     networks = search.networks
     if not networks:
         raise _describe_no_network(search, name)

@@ -317,7 +317,12 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
     is_preset = name is not None and (Path(name).is_file() or name in shipped.names())
     if is_preset and (not prefers_deployed or _get_option_values(_DOMAINS)):
         return
-    from bevel_tui.cli.common.deployed_network import NotDeployedError, find_deployed_network, refuse_unknown_name
+    from bevel_tui.cli.common.deployed_network import (
+        KubeconfigUnusableError,
+        NotDeployedError,
+        find_deployed_network,
+        refuse_unknown_name,
+    )
 
     kubeconfig = ctx.params.get("kubeconfig")
     try:
@@ -331,6 +336,8 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
             raise
         if _find_local_copy(name) is not None or is_preset:
             return
+        if isinstance(error, KubeconfigUnusableError) and prefers_deployed and ctx.info_name not in ("plan", "deploy"):
+            raise
         if error.code != Code.CLUSTER_UNREACHABLE:
             refuse_unknown_name(name, get_context_options(), kubeconfig)
         elif prefers_deployed:

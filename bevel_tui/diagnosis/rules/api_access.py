@@ -64,8 +64,9 @@ _ACCESS_PROBLEMS: dict[str, tuple[str, str, str]] = {
     "no-context": (
         "CTX-MISSING",
         "Cluster {name} cannot be read. {message}",
-        "Specify the kubeconfig that contains the context (--kubeconfig), or correct the preset. If the cluster no longer exists, remove it and its "
-        "organizations from the preset, then deploy with --forget-cluster {name}.",
+        "Specify the kubeconfig that contains the context (--kubeconfig), or correct the preset. If the cluster no longer exists, restore its "
+        "backups into a new one. Unless it has the first organization, you can instead remove it and its organizations "
+        "from the preset, then deploy with --forget-cluster {name}.",
     ),
     "broken": (
         "CTX-BROKEN",

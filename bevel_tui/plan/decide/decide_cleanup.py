@@ -10,8 +10,11 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.network.model import Network
+from bevel_tui.network.services import list_ledger_nodes
+from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.plan.decide import loss_gate, removals
 from bevel_tui.plan.decide.cleanup_data import CleanupData, LastCopy
+from bevel_tui.plan.decide.lost_redundancy import describe_stopped_voters
 from bevel_tui.plan.decide.old_nodes import list_unstopped_nodes
 from bevel_tui.plan.decide.other_networks import find_other_networks
 from bevel_tui.plan.decide.placement_rules import format_backup_command
@@ -87,6 +90,7 @@ def decide_cleanup(network: Network, command: Command, running: ObservedState) -
     staying = (*removals.describe_staying_releases(proposal, order), *loss_gate.describe_kept(proposal.refusals))
     proposal = replace(proposal, staying=(*proposal.staying, *staying))
     proposal = proposal.add_notices(_warn_about_loss(cluster, copy) for copy in last_copies)
+    proposal = proposal.add_notices(_warn_about_voters(network, standing))
     is_replaced = standing.standing in (Standing.RETIRED, Standing.DISPUTED)
     successor = standing.rival if is_replaced else site.history.successor
     return Cleanup(proposal, tuple(_list_leftovers(proposal, data, deleted_namespaces)), successor)
@@ -181,6 +185,16 @@ def _warn_about_loss(cluster: str, copy: LastCopy) -> Notice:
         code=LAST_COPY_DELETED,
         result=f"{copy.owner} lost {copy.description}.",
     )
+
+
+def _warn_about_voters(network: Network, standing: SiteStanding) -> list[Notice]:
+    """Say what the ledger survives without the cluster's voters, unless other nodes have replaced them."""
+    if standing.standing is not Standing.MEMBER:
+        return []
+    nodes = list_ledger_nodes(network)
+    leaving = {node.organization for node in nodes if node.cluster == standing.site.cluster}
+    effects = describe_stopped_voters(network, nodes, leaving)
+    return [Notice(level="warning", text=make_sentence(effect.reason), code=effect.code) for effect in effects]
 
 
 def _protect_dns_records(proposal: Proposal, cluster: str) -> Proposal:

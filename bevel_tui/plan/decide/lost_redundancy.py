@@ -79,10 +79,13 @@ def describe_stopped_voters(
 
 
 def _describe_remaining_voters(services: Sequence[Service], running: Collection[LedgerNode]) -> list[Effect]:
-    """Return an effect that says what the ledger survives with only the `running` nodes, unless it stops."""
+    """Return an effect that says what the ledger survives with only the `running` nodes."""
     consensus = next((service for service in services if service.kind == "consensus"), None)
-    if consensus is None or not consensus.quorum.is_met(running):
+    if consensus is None:
         return []
+    if not consensus.quorum.is_met(running):
+        sentence = f"{_describe_count(consensus, running)}, so the ledger stops"
+        return [make_effect(VOTERS_AFTERWARDS, consensus.name, sentence, "warning")]
     voters = [node for node in consensus.quorum.list_nodes() if node in running]
     spare = len(voters) - consensus.quorum.needed
     critical = list_critical_clusters(consensus, voters)
@@ -96,7 +99,7 @@ def _describe_remaining_voters(services: Sequence[Service], running: Collection[
         outlook = f"the ledger survives the loss of {failures}, but not of cluster {join_names(critical, 'or')}"
     sentence = f"{_describe_count(consensus, running)}, so {outlook}"
     is_fragile = not spare or (bool(critical) and len({node.cluster for node in consensus.quorum.list_nodes()}) > 1)
-    return [make_effect(VOTERS_AFTERWARDS, role, sentence, "warning" if is_fragile else "note")]
+    return [make_effect(VOTERS_AFTERWARDS, consensus.name, sentence, "warning" if is_fragile else "note")]
 
 
 def _describe_count(consensus: Service, running: Collection[LedgerNode]) -> str:
