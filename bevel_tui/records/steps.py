@@ -429,6 +429,9 @@ class ReleaseStep(Step):
     awaits: tuple[ObjectRef, ...] = ()
     #: StatefulSets of earlier releases whose volumes store the results of this release's Jobs
     stores_in: tuple[ObjectRef, ...] = ()
+    #: Steps that must finish before the installed release is upgraded. They may depend on this step, because that
+    #: dependency only holds for an installation.
+    upgrades_after: tuple[str, ...] = ()
     #: the forms that earlier versions of bevel-tui installed, newest first
     earlier: tuple[EarlierForm, ...] = ()
     #: the changes to `values` and `patches` that a running release might not have yet, oldest first

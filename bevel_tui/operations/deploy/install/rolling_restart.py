@@ -30,7 +30,7 @@ from bevel_tui.tasks import gather_or_stop
 
 async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
     """Extend `needs` so that running nodes restart one at a time, and record that order in `ctx.schedule`."""
-    needs = _bypass_delayed_steps(ctx, needs)
+    needs = _delay_upgrades(ctx, _bypass_delayed_steps(ctx, needs))
     nodes = list_ledger_nodes(ctx.network)
     stoppable = [node for node in nodes if _is_managed(ctx, node) and is_stoppable(node)]
     changing = [node for node in stoppable if _is_running_and_may_change(ctx, node)]
@@ -66,6 +66,22 @@ def _bypass_delayed_steps(ctx: RunContext, needs: Needs) -> Needs:
                 remaining = [need for need in bypassed[step_id] if need != delayed_id]
                 bypassed[step_id] = tuple(dict.fromkeys([*remaining, *inherited]))
     return put_needs_first(bypassed) if after else needs
+
+
+def _delay_upgrades(ctx: RunContext, needs: Needs) -> Needs:
+    """Make installed releases wait for their `ReleaseStep.upgrades_after`, which then no longer wait for them."""
+    awaited = {}
+    for step in ctx.plan.steps:
+        decision = ctx.decisions.get(step.id)
+        if isinstance(step, ReleaseStep) and step.upgrades_after and decision is not None and decision.records:
+            awaited[step.id] = [step_id for step_id in step.upgrades_after if step_id in needs]
+    if not awaited:
+        return needs
+    earlier_ids = add_needed_ids(needs, (step_id for step_ids in awaited.values() for step_id in step_ids))
+    delayed = dict(_remove_needs(needs, earlier_ids, awaited))
+    for step_id in awaited.keys() & needs.keys():
+        delayed[step_id] = tuple(dict.fromkeys((*delayed[step_id], *awaited[step_id])))
+    return put_needs_first(delayed)
 
 
 def _is_managed(ctx: RunContext, node: LedgerNode) -> bool:
