@@ -245,7 +245,9 @@ async def test_a_member_without_its_ca_key_rejoins_and_the_ledger_is_kept(deploy
     user = User(deployed, "east", "ferry-net")
     before = await read_keys_and_volumes(user)
     await delete(user, f"secret/{CA_KEY}")
-    assert (await expect_refusal(user)).endswith("remove ferry from the preset, deploy, and add it again.")
+    assert (await expect_refusal(user)).endswith(
+        "remove ferry from the preset, deploy with --allow-destructive ferry, and add it again."
+    )
     preset = yaml.safe_load(await asyncio.to_thread(Path(FABRIC).read_text))
     preset["organizations"].pop()
     user.network = parse(yaml.safe_dump(preset))

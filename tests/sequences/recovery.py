@@ -125,7 +125,7 @@ def _accept_loss(advice: str, *, has_backup: bool) -> tuple[str, ...]:
 
 async def _readmit(operator: Operator, judge: Judge, advice: str) -> bool:
     """Remove an organization from the preset, deploy, and add it again, if the advice says so."""
-    found = re.search(r"remove (\w+) from the preset, deploy, and add it again", advice)
+    found = re.search(r"remove (\w+) from the preset, deploy with --allow-destructive \1, and add it again", advice)
     if found is None:
         return False
     document = copy.deepcopy(operator.preset)
@@ -134,7 +134,7 @@ async def _readmit(operator: Operator, judge: Judge, advice: str) -> bool:
     for channel in without["platform"].get("channels") or ():
         channel["participants"] = [name for name in channel.get("participants", ()) if name != found[1]]
     operator.write_preset(without, f"without {found[1]}")
-    removed = await operator.deploy()
+    removed = await operator.deploy(f"--allow-destructive {found[1]}")
     operator.write_preset(document, f"with {found[1]} again")
     if removed.code == 0:
         judge.begin()

@@ -1,4 +1,4 @@
-"""Tell the keys that have existed from those that an unfinished deployment has only planned.
+"""Tell the keys that have existed from those that an unfinished or pending deployment has only planned.
 
 The clusters store a preset before it is deployed, so its plan can list keys that nothing has created yet. Such a key
 cannot be lost, and no backup has it. Deployments, backups and the diagnosis all use this module to decide that.
@@ -6,9 +6,10 @@ cannot be lost, and no backup has it. Deployments, backups and the diagnosis all
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from bevel_tui.network.history import PENDING_KEY, RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.graph import Plan
@@ -16,13 +17,17 @@ from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.steps import KeysStep, ObjectRef, Produced, ReleaseStep, Step
 
+_Planner = Callable[[Network, PermanentFacts | None], Plan]
+
 
 @dataclass(frozen=True, slots=True)
 class KeyEvidence:
     """What a network's records show about its keys. With the defaults, every planned key has existed."""
 
-    #: the objects of the last complete deployment as (cluster, object) pairs, or None if nothing is unfinished
-    established: frozenset[tuple[str, ObjectRef]] | None = None
+    #: the organizations that may not have received their last preset. None means all of them
+    lagging: frozenset[str] | None = frozenset()
+    #: the objects of their last complete deployment, as (cluster, object) pairs
+    established: frozenset[tuple[str, ObjectRef]] = frozenset()
     #: the IDs of that deployment's steps
     step_ids: frozenset[str] = frozenset()
     #: the names of the Secrets in each organization's fingerprint
@@ -35,30 +40,47 @@ class KeyEvidence:
         of a new node itself, because an older revision may be installed, and users can be added to any revision.
         """
         ref = product.ref
-        if self.established is None or (step.cluster, ref) in self.established:
+        is_up_to_date = self.lagging is not None and step.organization not in self.lagging
+        if is_up_to_date or (step.cluster, ref) in self.established:
             return True
         if ref.kind == "Secret" and ref.name in self.fingerprinted.get(step.organization or "", ()):
             return True
         return is_installed and step.id not in self.step_ids and product.reissue is None
 
 
-def collect_key_evidence(
-    founding: Mapping[str, str], planner: Callable[[Network, PermanentFacts | None], Plan]
-) -> KeyEvidence:
-    """Return what a founding record shows. If it is unreadable, no key is assumed to be new."""
-    if not stored_records.is_unfinished(founding):
+def collect_key_evidence(founding: Mapping[str, str], planner: _Planner, stored: Network | None = None) -> KeyEvidence:
+    """Return what a founding record shows. If it is unreadable, no key is assumed to be new.
+
+    `stored` is the preset next to the record, if that is older than the network's because its cluster was away.
+    """
+    if stored is None and not stored_records.is_unfinished(founding) and PENDING_KEY not in founding:
         return KeyEvidence()
     try:
-        facts = stored_records.read_facts(founding)
-        completed = facts.completed or facts.founding
-        steps = planner(completed, predict_facts(facts, completed)).steps
+        state = stored_records.parse_founding(founding)
+        steps = _list_established_steps(state, planner, stored)
     except stored_records.UNREADABLE:
         return KeyEvidence()
+    lagging = None if stored is not None or stored_records.is_unfinished(founding) else frozenset(state.pending)
     return KeyEvidence(
+        lagging,
         frozenset((step.cluster, product.ref) for step in steps for product in list_products(step)),
         frozenset(step.id for step in steps),
         {name: fingerprints.list_secrets(keys) for name, keys in fingerprints.read_recorded(founding).items()},
     )
+
+
+def _list_established_steps(state: RecordedState, planner: _Planner, stored: Network | None) -> list[Step]:
+    """Return each organization's steps in the last complete deployment that it took part in."""
+    steps = [step for step in _plan_completed(state, planner, stored) if step.organization not in state.last_states]
+    for name, last_state in state.last_states.items():
+        last_steps = _plan_completed(last_state, planner, last_state.applied)
+        steps += [step for step in last_steps if step.organization == name]
+    return steps
+
+
+def _plan_completed(state: RecordedState, planner: _Planner, applied: Network | None) -> Sequence[Step]:
+    completed = applied if state.is_complete and applied is not None else state.completed or state.founding
+    return planner(completed, predict_facts(state, completed)).steps
 
 
 def list_products(step: Step) -> Iterator[Produced]:

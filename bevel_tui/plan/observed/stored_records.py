@@ -13,7 +13,7 @@ import functools
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY, RecordedState, of_data
+from bevel_tui.network.history import COMPLETED_KEY, GENERATION_KEY, STAGE_KEY, RecordedState, of_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed import cluster_identities, fingerprints
@@ -71,8 +71,6 @@ LEAVING_KEY = "leaving.yaml"
 
 #: prefix under which the founding record stores the last inventory of a stopped network
 STOPPED_PREFIX = "stopped."
-#: key in the founding record with a number that each deployment raises if it changes the network while a cluster is away
-GENERATION_KEY = "generation"
 
 
 def founding_ref(network: str) -> ObjectRef:

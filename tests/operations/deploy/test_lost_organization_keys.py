@@ -45,12 +45,18 @@ def test_one_refusal_names_lost_organizations_and_destructive_changes() -> None:
         (lost(), "--allow-destructive beta"),
         (lost(facts=Fact.LACKS_RECORDS), "If it is new or no backup exists, remove beta from the preset"),
         (lost(facts=Fact.NAME_TAKEN), "Set a different `subject` for beta"),
-        (lost(facts=Fact.IN_LEDGER), "remove beta from the preset, deploy, and add it again"),
+        (
+            lost(facts=Fact.IN_LEDGER),
+            "remove beta from the preset, deploy with --allow-destructive beta, and add it again",
+        ),
         (lost(facts=Fact.IN_VAULT | Fact.IN_LEDGER), "still in Vault"),
         (lost("replace-key", name="member-1"), "--allow-destructive member-1"),
         (lost("replace-key", name=GENESIS), "That node cannot restart"),
         (lost("replace-key", name=GENESIS, facts=Fact.LISTED), "Then give beta a different `name` in the preset"),
-        (lost("replace-key", facts=Fact.IN_LEDGER), "remove beta from the preset, deploy, and add it again"),
+        (
+            lost("replace-key", facts=Fact.IN_LEDGER),
+            "remove beta from the preset, deploy with --allow-destructive beta, and add it again",
+        ),
     ],
 )
 def test_the_backup_is_named_before_the_loss(loss: Effect, way_on: str) -> None:

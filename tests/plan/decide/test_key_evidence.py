@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import functools
+from dataclasses import replace
 
 import pytest
 
 from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.history import to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.operations.backup.decide.completeness import missing_objects
@@ -83,3 +85,17 @@ def test_diagnosis_is_told_which_keys_are_only_planned():
         "Secret/beta-net/clerk-msp",
         "Secret/beta-net/clerk-tls",
     }
+
+
+def test_backup_of_a_cluster_that_missed_a_deployment_is_complete():
+    edited = make_network("fabric", **USER)
+    backup = select_backup(edited.organizations[1], deploy_world("fabric").propose(edited, "back-up"))
+    assert missing_objects(edited, backup) == ()
+
+
+def test_pending_key_of_an_absent_organization_is_only_planned():
+    edited = make_network("fabric", **USER)
+    proposal = deploy_world("fabric").propose(edited)
+    state = replace(proposal.new_record, pending={"beta": ("peer0",)}, last_states={"beta": proposal.former_record})
+    facts = build_network_facts(edited, dump(edited), to_data(state))
+    assert "Secret/beta-net/clerk-msp" in {key for step in facts.steps for key in step.unproven}

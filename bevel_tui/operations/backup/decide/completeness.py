@@ -6,6 +6,7 @@ import contextlib
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 
+from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.network.services import list_private_stores
@@ -14,7 +15,7 @@ from bevel_tui.operations.backup.decide.backup_source import read_saved_records
 from bevel_tui.plan.build import build
 from bevel_tui.plan.observed.irreplaceable_objects import list_produced_objects
 from bevel_tui.plan.observed.key_evidence import collect_key_evidence, list_products
-from bevel_tui.plan.observed.stored_records import read_facts
+from bevel_tui.plan.observed.stored_records import find_applied_network, read_facts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network_record import founding_name
@@ -45,7 +46,7 @@ def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
     If the network uses HashiCorp Vault, the secrets are stored there instead of in the cluster, so only ConfigMaps are
     checked. Objects that an unfinished deployment has yet to create are not missing.
     """
-    evidence = collect_key_evidence(read_saved_records(backup).founding, build)
+    evidence = collect_key_evidence(read_saved_records(backup).founding, build, _find_older_preset(network, backup))
     steps = plan_steps(_resolve_as_recorded(network, backup), backup.organization)
     existed = {product.ref for step in steps for product in list_products(step) if evidence.has_existed(step, product)}
     saved = {(obj.kind, obj.namespace, obj.name): obj.data for obj in map(KubeObject, backup.objects)}
@@ -61,6 +62,18 @@ def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
         if data is None or (private_keys and not any(data.get(key) for key in private_keys)):
             missing[ref] = None
     return tuple(missing)
+
+
+def _find_older_preset(network: Network, backup: Backup) -> Network | None:
+    """Return the preset in the backup if its cluster has missed a deployment, so that it differs from `network`."""
+    records = read_saved_records(backup)
+    if records.is_restored:  # keys that are newer than that backup are really lost
+        return None
+    with contextlib.suppress(BevelError):
+        stored = find_applied_network(backup.network, [records])
+        if stored is not None and has_edits(network, stored):
+            return stored
+    return None
 
 
 def _resolve_as_recorded(network: Network, backup: Backup) -> Network:
