@@ -164,14 +164,14 @@ def _describe_image_change(
             f"{change.conversion}. First take a backup with volumes (bevel-tui backup --volumes copy)"
         )
         result = f"changed {versions}, which may be irreversible: {change.conversion}"
-        return make_effect(code, program, sentence, "warning", result=result)
+        return replace(make_effect(code, program, sentence, "warning", result=result), is_one_way=True)
     if change.conversion:
         sentence = (
             f"upgrading {versions} cannot be undone: {change.conversion}. "
             "Rolling back requires a backup with volumes (bevel-tui backup --volumes copy)"
         )
         result = f"upgraded {versions}. Rolling back requires a backup with volumes from before the upgrade"
-        return make_effect(code, program, sentence, "warning", result=result)
+        return replace(make_effect(code, program, sentence, "warning", result=result), is_one_way=True)
     if change.is_downgrade and not change.is_unknown:
         result = f"downgraded {versions}"
         return make_effect("downgrade", program, f"the deployment downgrades {versions}", "warning", result=result)

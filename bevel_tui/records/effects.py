@@ -12,6 +12,7 @@ from dataclasses import KW_ONLY, dataclass, field, replace
 from enum import Flag, auto
 from typing import Literal
 
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 
 #: The gate refuses these kinds without consent:
@@ -46,8 +47,12 @@ PARTNER_UNCHANGED = "partner-unchanged"
 SETTING_REVERTED = "setting-reverted"
 #: `Effect.code`: a setting on the ledger differs from the preset, and a deployment cannot restore it
 SETTING_DIFFERS = "setting-differs"
+#: `Effect.code`: a deployment replaces the stored operator of some organizations
+OWNER_CHANGES = "owner-changes"
 #: effects that describe the current state, so they are shown even if nothing would change
-STANDING_EFFECTS = frozenset({USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED, ALLOWLIST_DIFFERS, SETTING_DIFFERS})
+STANDING_EFFECTS = frozenset(
+    {USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED, ALLOWLIST_DIFFERS, SETTING_DIFFERS, OWNER_CHANGES}
+)
 #: `Notice.code`: the preset omits a setting, and the network keeps the value of an earlier preset
 SETTING_KEPT = "setting-kept"
 #: `Notice.code`: a removal affected only some of the network's organizations
@@ -138,6 +143,8 @@ class Effect:
     objects: tuple[str, ...] = ()
     #: whether the effect deletes keys or data that a deployment cannot recreate
     is_loss: bool = False
+    #: whether the effect's sentence says that deploying the previous preset would not undo it
+    is_one_way: bool = False
     #: the IDs of the steps that cause the effect
     steps: tuple[str, ...] = ()
     cluster: str = ""
@@ -157,6 +164,11 @@ class Effect:
     def is_guarded(self) -> bool:
         """Whether `plan.decide.loss_gate` has to allow the effect. Other effects are only shown to the user."""
         return self.kind not in {"warning", "note"}
+
+    @property
+    def is_permanent(self) -> bool:
+        """Whether deploying the previous preset would not undo the effect."""
+        return self.is_one_way or self.is_loss or self.kind in {"found", "move"}
 
     def with_facts(self, facts: Mapping[Fact, object]) -> Effect:
         """Return a copy with updated flags.
@@ -190,6 +202,10 @@ class ShownEffects:
 
     effects: frozenset[Effect] = frozenset()
     stored_preset: str | None = field(default=None, repr=False)
+
+
+class ConsentNeededError(BevelError):
+    """A refusal that only asks for ``--allow-destructive``. The user needs to see the run's effects to decide."""
 
 
 def make_effect(

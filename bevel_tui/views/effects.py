@@ -16,9 +16,9 @@ _SIGNS = ("✗", "-", "!", "•")
 
 
 def rank_effects(effects: Iterable[Effect]) -> list[tuple[str, str]]:
-    """Return a (symbol, sentence) pair for each effect, most severe first."""
-    rows = [(_choose_sign(effect), str(effect)) for effect in effects]
-    return sorted(rows, key=lambda row: _SIGNS.index(row[0]))
+    """Return a (symbol, sentence) pair for each effect, most severe first. Among equals, permanent ones come first."""
+    ranked = sorted(effects, key=lambda effect: (_SIGNS.index(_choose_sign(effect)), not effect.is_permanent))
+    return [(_choose_sign(effect), str(effect)) for effect in ranked]
 
 
 def list_effect_rows(preview: Preview) -> list[tuple[str, str]]:

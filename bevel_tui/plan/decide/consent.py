@@ -13,7 +13,9 @@ from bevel_tui.records.effects import Effect, ShownEffects
 from bevel_tui.records.errors import BevelError, Code
 
 #: effects that are fully identified by their code and objects. Their text may change once an earlier step has run
-_PER_OBJECT_CODES = frozenset({"nodes-restart", "pods-restart", "gateway-changes", "data-deleted", "secret-replaced"})
+_PER_OBJECT_CODES = frozenset(
+    {"nodes-restart", "pods-restart", "gateway-changes", "data-deleted", "secret-replaced", "volumes-grow"}
+)
 
 
 def read_stored_preset(proposal: Proposal) -> str:

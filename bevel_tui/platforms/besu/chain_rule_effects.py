@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import UTC, datetime
 from itertools import pairwise
 
@@ -87,7 +88,8 @@ def _list_timed_effects(recorded_state: PermanentFacts, wanted: Network) -> Iter
         elif setting == "evm_version":
             code_limit = ". Contract creation code will be limited to 49,152 bytes"
             reason = f"{start}. A fork cannot be undone{code_limit if old_value == FORKS[0] else ''}"
-            yield _make_effect(setting, old_value, new_value, "warning", reason).with_facts(facts)
+            fork = _make_effect(setting, old_value, new_value, "warning", reason)
+            yield replace(fork, is_one_way=True).with_facts(facts)
         else:
             yield _make_effect(setting, old_value, new_value, "note", start).with_facts(facts)
 

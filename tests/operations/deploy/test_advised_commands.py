@@ -9,10 +9,10 @@ from types import SimpleNamespace
 import pytest
 
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.volume_expansion import PlannedClaim
 from bevel_tui.operations.deploy.admission.volumes import PatchDryRun, _check_expansion
 from bevel_tui.operations.deploy.dns.gateway_step import _advise_ports
 from bevel_tui.plan.observed.observed_state import ObservedState, OneObject
+from bevel_tui.plan.planned_claims import PlannedClaim
 from bevel_tui.records.gateways.external_dns_annotations import advise_credentials
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import AddressStep, ObjectRef

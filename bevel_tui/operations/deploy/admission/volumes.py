@@ -13,16 +13,11 @@ from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.volume_expansion import (
-    ALLOW_EXPANSION,
-    PlannedClaim,
-    is_unexpandable_chart_class,
-    list_claim_refs,
-    list_planned_claims,
-)
+from bevel_tui.clusters.volume_expansion import ALLOW_EXPANSION, is_unexpandable_chart_class
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, Question, apply_to_each, pair_each
+from bevel_tui.plan.planned_claims import PlannedClaim, list_claim_refs, list_planned_claims
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.problem import Problem
@@ -123,7 +118,7 @@ def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object 
     if quantity(planned.size) < min(quantity(current_size), quantity(get_size(installed))):
         return (
             f"{name} is {current_size} and cannot shrink to {planned.size}",
-            f"Set at least {current_size} in the preset ({_FIELDS}).",
+            f"Restore the previous size in the preset ({_FIELDS}).",
         )
     return None
 
@@ -141,7 +136,7 @@ def _check_expansion(running: ObservedState, cluster: str, planned: PlannedClaim
     refusal = running.answer(PatchDryRun(cluster, ref, json.dumps(patch)))
     if not refusal:
         return None
-    remedy = f"Keep {get_size(planned.claim)} in the preset ({_FIELDS})."
+    remedy = f"Restore the previous size in the preset ({_FIELDS})."
     if is_chart_class or "must support resize" in refusal:
         start = kubectl(running.clusters[cluster].context)
         command = f"{start} patch storageclass {name} -p {quoted(json.dumps(ALLOW_EXPANSION))}"

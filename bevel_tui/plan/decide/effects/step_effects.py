@@ -12,6 +12,8 @@ from bevel_tui.plan.decide.decision import Decision, pair_releases
 from bevel_tui.plan.decide.effects.applied_objects import list_applied_changes
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, replaces_pods, starts_pods
 from bevel_tui.plan.decide.effects.object_effects import find_lost_change, list_object_effects, list_restart_effects
+from bevel_tui.plan.decide.effects.permanence.grown_volumes import announce_grown_volumes
+from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent_changes
 from bevel_tui.plan.decide.effects.removed_objects import list_removed_changes
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
@@ -40,9 +42,19 @@ def add_step_effects(proposal: Proposal) -> Proposal:
     effects = list_step_effects(proposal, changes, nodes)
     for step in select_releases(proposal.plan.steps):
         effects += announce_reissues(proposal, step)
+    effects += announce_grown_volumes(proposal.running, _list_releases_with_kept_data(proposal))
     notices = _describe_retained_changes(manual_changes, changes)
     proposal = replace(proposal, effects=(*proposal.effects, *effects), nodes=tuple(nodes))
-    return proposal.add_notices(notices).evaluate(effects)
+    return announce_permanent_changes(proposal.add_notices(notices).evaluate(effects))
+
+
+def _list_releases_with_kept_data(proposal: Proposal) -> list[ReleaseStep]:
+    """Return the changed releases that may already have volumes, in the form in which they are applied."""
+    if proposal.former_state is None:
+        return []
+    rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
+    steps = [step for step in list_changed_releases(proposal, proposal.decisions) if step.id not in rebuilt_ids]
+    return [proposal.decisions[step.id].form or step for step in steps]
 
 
 def _find_manual_changes(proposal: Proposal) -> list[tuple[ReleaseStep, list[ChangedObject]]]:

@@ -44,7 +44,7 @@ async def test_each_run_announces_what_it_does_to_objects(tmp_path):
         ranges = {"exposure": {"source_ranges": ["127.0.0.0/8"]}}
         private = make_network(PRIVATE, **ranges)
         await run(api.deploy, private)
-        assert await preview(make_network(PRIVATE, pods={"volume": "90Gi"}, **ranges)) == set()
+        assert await preview(make_network(PRIVATE, pods={"volume": "90Gi"}, **ranges)) == {"volumes-grow"}
         assert await preview(make_network({}, **ranges)) == {"access-widens"}
         assert await preview(make_network(PRIVATE, pods={"network_policy": False}, **ranges)) == {"access-widens"}
         assert "nodes-restart" in await preview(make_network(PRIVATE, pods={"labels": {"team": "a"}}, **ranges))

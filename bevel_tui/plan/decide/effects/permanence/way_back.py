@@ -1,0 +1,140 @@
+"""Find the permanent parts of a preset change by asking the change rules about the way back.
+
+The way back is a deployment of the previous preset after this one has succeeded. Whatever the rules would refuse then
+is announced now, so a new rule or field needs no announcement of its own. This module performs no I/O.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterator, Sequence
+from dataclasses import replace
+
+from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.history import RecordedState
+from bevel_tui.plan.decide.destructive_changes import describe_deletions, is_harmless, starts_new_ledger
+from bevel_tui.plan.decide.obsolete_releases import find_removal_steps
+from bevel_tui.plan.decide.option_effects import add_option_effects
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.plan.unapplied_changes import list_unapplied_changes
+from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.text.enumerations import join_names
+
+#: the `Effect.code` of the effects that this module adds
+PERMANENT_CHANGE = "permanent-change"
+#: The way back is accepted after these effects, but leaves their result in place. Maps each code to the words that its
+#: sentence needs in order to say so.
+_LASTING = {
+    "channel-created": ", and can never be deleted",
+    "definition-committed": "; it can be replaced later, but never removed",
+    "collection-created": "",
+    "collection-gained": "; it keeps that data even if it loses access again",
+    "first-call-repeated": "",
+    "blocks-disclosed": "",
+    "organization-leaves": "",
+    "member-joins": "; it keeps those blocks even if it leaves again",
+    "user-revoked": ", which cannot be undone",
+    "corrections": "; later deployments keep them",
+}
+
+
+def announce_permanent_changes(proposal: Proposal) -> Proposal:
+    """Mark the proposal's effects that last, and add a warning for each further obstacle on the way back."""
+    former = proposal.former_state
+    new = proposal.new_record
+    if former is None or new is None or starts_new_ledger(proposal.effects):
+        return proposal
+    if any(effect.kind == "never" for effect in proposal.effects):
+        return proposal
+    added = {each.name for each in proposal.network.organizations} - {
+        each.name for each in former.deployed.organizations
+    }
+    effects = [_mark_lasting(effect, added) for effect in proposal.effects]
+    announcements = list(_announce_closing(proposal, former, new))
+    has_run = former.is_complete or former.completed is not None
+    if has_run and proposal.network != former.deployed:
+        way_back = _propose_way_back(proposal, former, new)
+        announced = {name for each in effects if each.is_permanent for name in (each.path, each.subject) if name}
+        announced |= {effect.subject for effect in announcements}
+        announcements += _announce_additions(way_back, only_nodes=bool(announced))
+        for obstacle in way_back.effects:
+            if obstacle.is_guarded and announced.isdisjoint((obstacle.path, obstacle.subject)):
+                announcements.append(_describe_obstacle(obstacle))
+    return replace(proposal, effects=(*effects, *dict.fromkeys(announcements)))
+
+
+def _mark_lasting(effect: Effect, added_organizations: Container[str]) -> Effect:
+    is_part_of_addition = effect.code == "member-joins" and effect.subject in added_organizations
+    if effect.code not in _LASTING or effect.is_one_way or is_part_of_addition:
+        return effect
+    kind = effect.kind if effect.is_guarded else "warning"
+    return replace(effect, kind=kind, reason=effect.reason + _LASTING[effect.code], is_one_way=True)
+
+
+def _propose_way_back(proposal: Proposal, former: PermanentFacts, new: RecordedState) -> Proposal:
+    """Return the effects and removals of deploying the previous preset once every step of `proposal` has succeeded."""
+    releases = {step.id: Installed("done", step.values) for step in select_releases(proposal.plan.steps)}
+    after_run = replace(new, created=frozenset(new.joined), leaving=()).settle(releases, "complete")
+    effects = list_effects(after_run, former.deployed)
+    way_back = replace(
+        proposal,
+        network=former.deployed,
+        plan=replace(proposal.plan, steps=proposal.former_steps),
+        former_record=after_run,
+        former_steps=proposal.plan.steps,
+        removals=find_removal_steps(proposal.plan.steps, proposal.former_steps),
+        effects=(*effects, *list_unapplied_changes(after_run, former.deployed, effects, proposal.command.planner)),
+    )
+    return add_option_effects(way_back)
+
+
+def _announce_closing(proposal: Proposal, former: PermanentFacts, new: PermanentFacts) -> Iterator[Effect]:
+    """Announce the organizations that are closed, whether by the preset or by `bevel-tui close`."""
+    was_open = [name for name, joined in former.joined.items() if joined.exposure != "closed"]
+    names = [name for name in was_open if name in new.joined and new.joined[name].exposure == "closed"]
+    for name in names[:1]:
+        sentence = f"{join_names(names)} cannot be reopened after being closed"
+        yield _make_announcement(f"organizations.{name}.exposure", sentence)
+
+
+def _announce_additions(way_back: Proposal, *, only_nodes: bool) -> Iterator[Effect]:
+    """Announce the new organizations and releases whose removal would need consent, because it deletes their data.
+
+    `only_nodes` leaves out the releases without volumes, which serve a change that is already announced as permanent.
+    """
+    staying = {organization.name for organization in way_back.network.organizations}
+    steps = [step for step in way_back.removals.steps if step.managed and not is_harmless(step)]
+    names = set()
+    for step, deletion in zip(steps, describe_deletions(steps, staying), strict=True):
+        if step.organization not in staying:
+            names.add(deletion.name)
+        elif not only_nodes or (isinstance(step, ReleaseStep) and list_rendered(step, "StatefulSet")):
+            names.add(f"{step.organization}/{deletion.name}")
+    if names:
+        yield _describe_additions(sorted(names))
+
+
+def _describe_additions(names: Sequence[str]) -> Effect:
+    listed = join_names(names, most=3)
+    owner = "its" if len(names) == 1 else "their"
+    sentence = f"removing {listed} again would delete {owner} keys and data, and needs --allow-destructive"
+    return _make_announcement(", ".join(names), sentence)
+
+
+def _describe_obstacle(obstacle: Effect) -> Effect:
+    if obstacle.kind == "never":
+        verdict = "cannot be undone"
+    elif obstacle.kind == "found":
+        verdict = "can only be undone with a new ledger"
+    else:
+        verdict = f"can only be undone with --allow-destructive {obstacle.name}"
+    change = f"the change to {obstacle.path}" if obstacle.path else "this change"
+    return _make_announcement(
+        obstacle.path or obstacle.subject, f"{change} {verdict}. On the way back, {obstacle.reason}"
+    )
+
+
+def _make_announcement(subject: str, sentence: str) -> Effect:
+    return Effect(kind="warning", reason=sentence, code=PERMANENT_CHANGE, subject=subject, is_one_way=True)
