@@ -47,13 +47,22 @@ class AccessChange:
 
 
 def _warn(audience: str, reason: str, result: str = "") -> AccessChange:
-    way = f"to {audience} through {{objects}} in {{cluster}}"
+    way = "through {objects} in {cluster}"
     return AccessChange(
         "access-widens",
         "warning",
-        f"access may widen {way}: {reason}",
-        f"access may have widened {way}: {result or reason}",
+        f"{audience} may gain access {way}, because {reason}",
+        f"{audience} may have gained access {way}, because {result or reason}",
     )
+
+
+def _describe_allowed_traffic(direction: str, audience: str, kind: Announced) -> AccessChange:
+    """Describe the connections that a NetworkPolicy newly allows."""
+    if direction == "ingress":
+        sentence = f"{audience} can also connect to the network's pods in {{cluster}} ({{objects}})"
+    else:
+        sentence = f"the network's pods in {{cluster}} can also connect to {audience} ({{objects}})"
+    return AccessChange("access-widens", kind, sentence)
 
 
 def compare_access(kind: str, before: Object | None, after: Object | None) -> Iterator[AccessChange]:
@@ -234,7 +243,7 @@ def _compare_policies(before: Object | None, after: Object | None) -> Iterator[A
         old_rules = old.parts(direction)
         gains = [peer for rule in new.parts(direction) for peer in _list_gaining_peers(rule, old_rules, peers)]
         if gains:
-            yield _warn(name_peers(gains), f"the policy allows more {direction} traffic")
+            yield _describe_allowed_traffic(direction, name_peers(gains), "warning")
 
 
 def _describe_new_policy(spec: JsonView) -> Iterator[AccessChange]:
@@ -242,13 +251,9 @@ def _describe_new_policy(spec: JsonView) -> Iterator[AccessChange]:
     for direction, peers in _PEER_FIELDS.items():
         rules = spec.parts(direction)
         audience = name_peers(peer for rule in rules for peer in rule.parts(peers) or [None])
-        if any(_is_open_to_all(rule.parts(peers)) for rule in rules):
-            yield _warn(audience, f"the new policy allows this {direction} traffic")
-        elif rules:
-            sentence = (
-                f"more {direction} traffic {peers} {audience} may be allowed by the new {{objects}} in {{cluster}}"
-            )
-            yield AccessChange("access-widens", "note", sentence)
+        is_open = any(_is_open_to_all(rule.parts(peers)) for rule in rules)
+        if rules:
+            yield _describe_allowed_traffic(direction, audience, "warning" if is_open else "note")
 
 
 def _is_open_to_all(peers: tuple[JsonView, ...]) -> bool:

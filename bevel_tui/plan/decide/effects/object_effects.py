@@ -140,8 +140,8 @@ def _describe_recreation(change: ObjectChange) -> _Outcome:
     return _Outcome(
         "access-widens",
         "warning",
-        f"access may widen to {audience}: the run recreates {{objects}} in {{cluster}}",
-        f"access may have widened to {audience}: recreated {{objects}} in {{cluster}}",
+        f"{audience} may gain access, because the run recreates {{objects}} in {{cluster}}",
+        f"{audience} may have gained access, because the run recreated {{objects}} in {{cluster}}",
     )
 
 

@@ -42,7 +42,9 @@ def admitting(*namespaces):
     ],
 )
 def test_a_warning_says_who_gains_access(kind, before, after, audience):
-    assert next(compare_access(kind, before, after)).sentence.startswith(f"access may widen to {audience} through ")
+    assert next(compare_access(kind, before, after)).sentence.startswith(
+        (f"{audience} may gain", f"{audience} can also")
+    )
 
 
 def node_port(number):
