@@ -27,8 +27,8 @@ def advise_missing_kubeconfig(server_files: Sequence[str] = _SERVER_FILES) -> st
     path = next(filter(os.path.exists, server_files), None)
     if path is None:
         return (
-            "Specify a kubeconfig file with --kubeconfig or $KUBECONFIG. To try a deployment without clusters, run: "
-            "bevel-tui deploy --preset besu-haproxy --sandbox"
+            "Specify a kubeconfig file with --kubeconfig or $KUBECONFIG. To try a deployment without clusters, add "
+            "--sandbox to `bevel-tui deploy`."
         )
     if os.access(path, os.R_OK):
         return f"This machine runs a cluster. To use it, run: export KUBECONFIG={quoted(path)}"
