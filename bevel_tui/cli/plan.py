@@ -32,6 +32,7 @@ if TYPE_CHECKING:
 @options.charts
 @options.allow
 @options.forget
+@options.set_owner
 @options.corrections
 def command(
     preset: str | None, output: str, diff: bool, exit_code: bool, manifests: str | None, **run_fields: Any
@@ -67,22 +68,27 @@ def command(
 
 
 def _print_changes(network: Network, run_options: api.RunOptions, output: str, *, exit_code: bool) -> int:
+    from bevel_tui.records.effects import ConsentNeededError
+
     if output == "mermaid":
         raise BevelError(Code.USAGE, "--diff does not support Mermaid output. Use -o text, wide or json.")
     preview = print_preview(network, run_options, as_json=output == "json", wide=output == "wide")
-    if output != "json" and preview.changes and not (preview.is_refused or preview.refusal):
+    if output != "json" and preview.changes and not (preview.is_refused or preview.error):
         _suggest_deployment(run_options)
     sys.stdout.flush()
-    if output != "json":
+    if output == "wide" or (output != "json" and preview.error is None):
         for note in preview.notes:
             print_text(f"note: {note}", err=True)
         _warn_about_exposure(network, run_options.kubeconfig)
-    return decide_plan_exit_code(preview.changes, preview.refusal, exit_code=exit_code)
+    if output != "json" and isinstance(preview.error, ConsentNeededError):  # the list above has its details
+        raise BevelError(preview.error.code, preview.error.message, remedy=preview.error.remedy)
+    return decide_plan_exit_code(preview, exit_code=exit_code)
 
 
 def _suggest_deployment(run_options: api.RunOptions) -> None:
     has_charts = run_options.charts or run_options.gateway_charts
-    if has_charts or run_options.allow_destructive or run_options.forget_clusters or run_options.corrections:
+    has_consents = run_options.allow_destructive or run_options.forget_clusters or run_options.set_owner
+    if has_charts or has_consents or run_options.corrections:
         print_text("To apply, run `deploy` with the same preset and options.")
     else:
         TextStream(sys.stdout).write_unwrapped("To apply: bevel-tui deploy --preset FILE")

@@ -19,10 +19,15 @@ from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.effects import GENESIS, Effect, Kind, format_value
+from bevel_tui.records.effects import CHANNEL, GENESIS, Effect, Kind, format_value
 
 #: `Effect.code`: a founding member can move without a new ledger, by leaving and joining again
 MUST_REJOIN = "member-must-rejoin"
+#: `Effect.code`: the first organization has another name
+FOUNDER_REPLACED = "founder-replaced"
+_FOUNDER_PATH = "organizations[0].name"
+#: prefixes of the codes of the effects that describe who joins or leaves the running ledger's member lists
+_MEMBER_CODES = ("member-", "consenter-")
 _FIRST_ON_JOINED_CHAIN = (
     "the other organizations get their list of peers from the first one, so it cannot be replaced. Starting over gives "
     "every node a new enode, which the chain's operators would have to admit"
@@ -72,7 +77,7 @@ TABLE: tuple[GenesisField, ...] = (
         "bootnodes", "a bootnode is registered by a hook that runs only during the first installation", "never"
     ),
     GenesisField(
-        "organizations[0].name",
+        _FOUNDER_PATH,
         lambda n: founder(n).name,
         "the first organization hosts the genesis, validators or orderers",
     ),
@@ -99,11 +104,18 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> tuple[Effec
         *list_gateway_effects(recorded_state, wanted),
     )
     if any(effect.kind == "found" for effect in effects):
-        return tuple(map(allow_in_new_ledger, effects))
+        return tuple(allow_in_new_ledger(effect) for effect in effects if not _concerns_old_members(effect))
     if any(effect.kind == "never" for effect in effects):
         return effects
     moved = {effect.name for effect in effects if effect.kind == "move"}
     return (*effects, *list_membership_effects(recorded_state, wanted, moved))
+
+
+def _concerns_old_members(effect: Effect) -> bool:
+    """Return whether an effect is about changing the members of the running ledger, which a new ledger makes moot."""
+    if effect.is_guarded:
+        return effect.name.startswith(CHANNEL)
+    return effect.code.startswith(_MEMBER_CODES)
 
 
 def allow_in_new_ledger(effect: Effect) -> Effect:
@@ -123,8 +135,17 @@ def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect
         new_value = field.of(wanted)
         if old_value == new_value or (founding.platform.type != wanted.platform.type and field.kind != "never"):
             continue
-        reason = _FIRST_ON_JOINED_CHAIN if from_file and field.path == "organizations[0].name" else field.reason
-        yield Effect(field.path, format_value(old_value), format_value(new_value), field.kind, GENESIS, reason)
+        effect = Effect(field.path, format_value(old_value), format_value(new_value), field.kind, GENESIS, field.reason)
+        yield _describe_new_founder(effect, wanted) if field.path == _FOUNDER_PATH else effect
+
+
+def _describe_new_founder(effect: Effect, wanted: Network) -> Effect:
+    if wanted.platform.joins_chain:
+        return replace(effect, reason=_FIRST_ON_JOINED_CHAIN)
+    remedy = f"Change {_FOUNDER_PATH} back to {effect.before}."
+    if any(organization.name == effect.before for organization in wanted.organizations):
+        remedy = f"Move {effect.before} back to the top of `organizations`."
+    return replace(effect, code=FOUNDER_REPLACED, words={"remedy": remedy})
 
 
 def _find_moves(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

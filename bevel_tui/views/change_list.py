@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Literal
 
 from bevel_tui.records.change_rows import RESTATED_EFFECTS, ChangeRow
+from bevel_tui.records.effects import ConsentNeededError
 from bevel_tui.views.effects import describe_unready_nodes, rank_effects
+from bevel_tui.views.problems import draw_problem, from_error
 from bevel_tui.views.state_labels import Line, strip_styles
 from bevel_tui.views.text_width import Canvas, wrap_fact, wrap_for_terminal
 
@@ -89,25 +92,48 @@ def _describe_outcome(row: ChangeRow, state: RowState) -> tuple[str, str]:
     return "; ".join(parts), "yellow" if row.restarts else "dim"
 
 
+def is_blocked(preview: Preview) -> bool:
+    """Return whether the run is refused for more than a missing consent, which makes its effects irrelevant."""
+    return preview.is_refused or not isinstance(preview.error, ConsentNeededError | None)
+
+
+def draw_headline(network: str, preview: Preview, canvas: Canvas) -> list[Line]:
+    """Draw the verdict on a deployment, with the counts of its rows."""
+    counts = count_rows([(row, "planned") for row in preview.rows])
+    return wrap_for_terminal(canvas.width, (_write_headline(network, preview, counts), "bold"))
+
+
 def draw_preview(network: str, preview: Preview, canvas: Canvas) -> list[Line]:
-    """Draw what a deployment would do: the counts, the list, and then any refusals, warnings and other effects."""
-    rows: list[tuple[ChangeRow, RowState]] = [(row, "planned") for row in preview.rows]
-    headline = wrap_for_terminal(canvas.width, (_write_headline(network, preview, count_rows(rows)), "bold"))
-    listed = draw_rows(rows, canvas)
-    effects: list[Line] = []
-    for severity, sentence in _list_consequences(preview):
+    """Draw what a deployment would do: the counts, the list and the effects. A blocked one only gets its reason."""
+    if not is_blocked(preview):
+        return draw_effects(network, preview, canvas)
+    if preview.error is not None:
+        return draw_problem(replace(from_error(preview.error), code=""), canvas)
+    refusals = [(sign, sentence) for sign, sentence in _list_consequences(preview) if sign == "✗"]
+    return [*draw_headline(network, preview, canvas), (), *_draw_consequences(refusals, canvas)]
+
+
+def draw_effects(network: str, preview: Preview, canvas: Canvas) -> list[Line]:
+    """Draw the counts, the list, and then all refusals, warnings and other effects, even if the run is blocked."""
+    listed = draw_rows([(row, "planned") for row in preview.rows], canvas)
+    effects = _draw_consequences(_list_consequences(preview), canvas)
+    blocks = (line for block in (listed, effects) if block for line in ((), *block))
+    return [*draw_headline(network, preview, canvas), *blocks]
+
+
+def _draw_consequences(consequences: Iterable[tuple[str, str]], canvas: Canvas) -> list[Line]:
+    lines: list[Line] = []
+    for severity, sentence in consequences:
         sign, ascii_sign, style = _EFFECT_SIGNS[severity]
         symbol = (sign if canvas.unicode else ascii_sign, style)
-        effects += wrap_for_terminal(canvas.width, "  ", symbol, f" {sentence}", hang=4)
-    return [*headline, *(line for block in (listed, effects) if block for line in ((), *block))]
+        lines += wrap_for_terminal(canvas.width, "  ", symbol, f" {sentence}", hang=4)
+    return lines
 
 
 def draw_review(network: str, preview: Preview, canvas: Canvas) -> list[Line]:
-    """Draw the preview for a screen, followed by the remedies for refusals and the manual changes that are kept."""
+    """Draw the preview for a screen, followed by the manual changes that the run keeps."""
     lines = draw_preview(network, preview, canvas)
-    for remedy in dict.fromkeys(change.remedy for change in preview.changes):
-        lines += wrap_fact(canvas, "    Fix: ", remedy)
-    for sentence in preview.manual_changes:
+    for sentence in () if is_blocked(preview) else preview.manual_changes:
         lines += wrap_fact(canvas, "  • ", sentence)
     return lines
 
@@ -118,11 +144,11 @@ def list_preview_lines(network: str, preview: Preview) -> list[str]:
 
 
 def _write_headline(network: str, preview: Preview, counts: str) -> str:
+    if is_blocked(preview):
+        return f"Network {network} cannot be deployed with this preset."
     if not preview.changes:
         state = "was changed manually" if preview.manual_changes else "matches its preset"
         return f"Network {network} {state}. Nothing would change."
-    if preview.is_refused:
-        return f"Network {network} cannot be deployed with this preset."
     headline = f"Network {network}: {counts}" if counts else f"Network {network} would change"
     return (
         f"{headline}, but only with your consent."

@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING
 from bevel_tui import api
 from bevel_tui.cli.common.confirmation import can_prompt, confirm
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.errors import Code, ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.deploy.plan_diff import Change, Preview
+    from bevel_tui.operations.deploy.plan_diff import Preview
     from bevel_tui.views.state import RunView
 
 
@@ -34,10 +34,11 @@ async def confirm_effects(
         printer = TextStream(sys.stderr)
         printer.line(f"Comparing network {network.name} with the clusters...")
         preview = await api.preview(network, options)
+        if preview.error is not None:
+            raise preview.error
         if preview.changes or preview.unready_nodes or preview.effects or options.close:
             print_changes(printer, network.name, preview)
             printer.line("")
-        decide_plan_exit_code(preview.changes, preview.refusal, exit_code=False)
         notes = (*notes, *preview.notes)
         options = replace(options, shown=preview.shown)
         if not (preview.changes or preview.unready_nodes or options.close):
@@ -74,32 +75,20 @@ def needs_new_consent(view: RunView) -> bool:
     return True
 
 
-def decide_plan_exit_code(changes: Sequence[Change], refusal: BevelError | None = None, *, exit_code: bool) -> int:
-    """Return the exit code for a preview's changes. Raises BevelError(DESTRUCTIVE) if a deployment would refuse them.
+def decide_plan_exit_code(preview: Preview, *, exit_code: bool) -> int:
+    """Return the exit code for a preview. Raises the error of a deployment that would be refused.
 
     Sometimes the only sign of lost keys comes from records that do not identify these clusters. Such records may have
     been copied from elsewhere, so they don't prove that data would be lost. In that case, only a warning is printed,
-    unless `exit_code` is set.
+    unless `exit_code` is set. Missing DNS credentials are always a warning, because they can be added before deploying.
     """
-    _refuse_losses(changes, exit_code=exit_code)
-    if refusal is not None:
-        raise refusal
-    codes = ", ".join(dict.fromkeys(change.obstacle for change in changes if change.obstacle))
-    if codes:
-        raise BevelError(Code.NOT_ADMITTED, f"The clusters would reject part of this deployment ({codes}).")
-    return ExitCode.CHANGES if exit_code and changes else ExitCode.OK
-
-
-def _refuse_losses(changes: Sequence[Change], *, exit_code: bool) -> None:
-    losses = [change for change in changes if change.remedy]
-    if not losses:
-        return
-    remedy = "\n".join(dict.fromkeys(change.remedy for change in losses))
-    refusal = BevelError(
-        Code.DESTRUCTIVE, "This deployment is blocked because it would lose keys or data.", remedy=remedy
-    )
-    if exit_code or not all(change.is_presumed for change in losses):
-        raise refusal
     from bevel_tui.cli.output import errors
 
-    errors.show(refusal, is_warning=True)
+    if preview.error is not None:
+        losses = [change for change in preview.changes if change.remedy]
+        is_presumed = bool(losses) and all(change.is_presumed for change in losses) and not exit_code
+        is_rejected = any(change.obstacle for change in preview.changes)
+        if preview.refusal is not None or is_rejected or (losses and not is_presumed):
+            raise preview.error
+        errors.show(preview.error, is_warning=True)
+    return ExitCode.CHANGES if exit_code and preview.changes else ExitCode.OK

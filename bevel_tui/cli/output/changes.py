@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.views.change_list import draw_preview
+from bevel_tui.views.change_list import draw_effects, draw_headline, draw_preview, is_blocked
 from bevel_tui.views.state_labels import plural
 from bevel_tui.views.text_width import Canvas
 
@@ -36,6 +36,7 @@ def to_json(network: str, preview: Preview) -> str:
             "consent": each.name,
             "text": str(each),
             "objects": each.objects,
+            "permanent": each.is_permanent,
         }
         for each in preview.effects
     ]
@@ -58,8 +59,19 @@ def print_changes(printer: TextStream, network: str, preview: Preview) -> None:
 
 
 def print_plan(printer: TextStream, network: str, preview: Preview, *, wide: bool = False) -> None:
-    """Print what a deployment would do and what it would leave as it is. `wide` adds each step and its values."""
-    print_changes(printer, network, preview)
+    """Print what a deployment would do and what it would leave as it is. `wide` adds each step and its values.
+
+    For a blocked deployment, only `wide` prints more than the verdict. The caller reports the error.
+    """
+    canvas = make_canvas(printer)
+    is_brief = is_blocked(preview) and not wide
+    draw = draw_effects
+    if is_brief:
+        draw = draw_preview if preview.error is None else draw_headline
+    for line in draw(network, preview, canvas):
+        printer.write_unwrapped(*line)
+    if is_brief:
+        return
     if preview.changes:
         printer.line("")
     for line in (*_change_lines(preview.changes if wide else ()), *_list_remarks(network, preview)):

@@ -68,8 +68,10 @@ class GateRule:
     reason: str
     outcome: Literal["refuse", "keep", "share"] = "refuse"
     remedies: tuple[GateRemedy, ...] = ()
-    message: str = "The changed preset would delete parts of the running network."
+    message: str = "This change needs your consent."
     code: Code = Code.DESTRUCTIVE
+    #: the change is an ordinary one that only needs to be confirmed, which the shared remedy ``consent`` indicates
+    asks_consent: bool = False
 
 
 @cache
@@ -91,6 +93,7 @@ def _parse_rule(row: Mapping[str, Any], table: Mapping[str, Any]) -> GateRule:
         fields["remedies"] = [*base["remedies"], *row["remedies"]]
     entries = (table["remedies"][entry] if isinstance(entry, str) else entry for entry in fields.get("remedies", ()))
     fields["remedies"] = tuple(GateRemedy(Cost[entry["cost"].upper()], entry["text"]) for entry in entries)
+    fields["asks_consent"] = "consent" in row.get("remedies", ())
     conditions = dict(row.get("when", {}))
     fields["when"] = EffectCondition(Fact[conditions.pop("fact", "NONE")], **conditions)
     fields["code"] = Code(row.get("code", Code.DESTRUCTIVE))

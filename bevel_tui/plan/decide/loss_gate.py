@@ -7,11 +7,12 @@ no rule gets a permit. To guard against a new risk, add a fact or a rule, and it
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.plan.decide.gate_table import Refusal, load_rules
-from bevel_tui.records.effects import Action, Effect
+from bevel_tui.records.effects import Action, ConsentNeededError, Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.permit import Permit, Verb
 
@@ -63,35 +64,58 @@ def issue_permit(effects: Sequence[Effect], allowed: Collection[str] = ()) -> Pe
 
 
 def make_error(refusals: Iterable[Refusal]) -> BevelError | None:
-    """Return one error that lists every refused change and every required override, or None if there are none."""
+    """Return one error with the reasons for the refusals and the required overrides, or None if there are none."""
     refused = [refusal for refusal in refusals if refusal.row.outcome == "refuse"]
     if not refused:
         return None
     refused.sort(key=lambda refusal: load_rules().index(refusal.row))
-    reasons = list(dict.fromkeys(refusal.reason for refusal in refused))
+    names = (refusal.effect.name for refusal in refused if not refusal.is_about_state)
+    permissions = tuple(dict.fromkeys(filter(None, names)))
+    refused = _drop_consequences(refused)
+    reasons = [reason for reason in dict.fromkeys(_list_reasons(refused)) if reason]
     if len(reasons) > _MAX_REASONS:
         reasons[_MAX_REASONS:] = [f"and {len(reasons) - _MAX_REASONS} more"]
     first = refused[0]
     message = f"{first.fill(first.row.message)} Nothing was changed."
-    return BevelError(first.row.code, message, details=tuple(reasons), remedy=_join_remedies(refused))
+    error_type = ConsentNeededError if all(refusal.row.asks_consent for refusal in refused) else BevelError
+    return error_type(first.row.code, message, details=tuple(reasons), remedy=_join_remedies(refused, permissions))
 
 
-def _join_remedies(refused: Sequence[Refusal]) -> str:
+def _drop_consequences(refused: Sequence[Refusal]) -> list[Refusal]:
+    """If a preset change is impossible with the running ledger, drop the changes that other rules refuse.
+
+    Those rules have judged a ledger that can never exist, so their refusals follow from the first one or don't matter.
+    """
+    cause = next((refusal for refusal in refused if refusal.effect.kind in {"never", "found"}), None)
+    if cause is None:
+        return list(refused)
+    return [refusal for refusal in refused if refusal.is_about_state or refusal.row is cause.row]
+
+
+def _list_reasons(refused: Sequence[Refusal]) -> Iterator[str]:
+    """Yield each refusal's reason. Deletions that one consent covers, such as an organization's, share a reason."""
+    deletions = Counter(refusal.effect.name for refusal in refused if refusal.effect.action == "delete-data")
+    for refusal in refused:
+        effect = refusal.effect
+        if effect.action == "delete-data" and deletions[effect.name] > 1:
+            yield Refusal(replace(effect, subject=effect.name, reason=""), refusal.row).reason
+        else:
+            yield refusal.reason
+
+
+def _join_remedies(refused: Sequence[Refusal], permissions: Sequence[str]) -> str:
     """Join the remedies of all refusals, least destructive first.
 
     Each refusal caused by the network's state contributes its own remedies. Preset changes share the remedies of the
-    first matching rule, with the overrides for all of them.
+    first matching rule, with the overrides for all of them, which are in `permissions`.
     """
     changes = [refusal for refusal in refused if not refusal.is_about_state]
-    permissions = tuple(dict.fromkeys(refusal.effect.name for refusal in changes if refusal.effect.name))
     remedies = [remedy for refusal in refused if refusal.is_about_state for remedy in refusal.list_remedies()]
     for refusal in changes:
         if refusal.row is changes[0].row:
             remedies += refusal.list_remedies(permissions)
     remedies.sort(key=lambda remedy: remedy.cost)
-    # remedies about clusters end with a command, which must not run into the next sentence
-    separator = "\n" if any("remedy" in refusal.effect.words for refusal in refused) else " "
-    return separator.join(dict.fromkeys(remedy.text for remedy in remedies))
+    return "\n".join(dict.fromkeys(remedy.text for remedy in remedies))
 
 
 def enforce(refusals: Iterable[Refusal]) -> None:

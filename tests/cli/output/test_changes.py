@@ -1,13 +1,15 @@
 """What `plan --diff` prints."""
 
 import io
+import json
 from dataclasses import replace
 
-from bevel_tui.cli.output.changes import print_plan
+from bevel_tui.cli.output.changes import print_plan, to_json
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.operations.deploy.plan_diff import Change, Preview, value_differences
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.effects import make_effect
+from bevel_tui.records.errors import BevelError, Code
 
 UPGRADE = Change("east/gateway", "upgrade", "values differ")
 ROWS = (
@@ -54,6 +56,19 @@ def test_no_refusal_is_left_out():
     lines = summarize(Preview(changes=refusals))
     assert lines[0] == "Network net cannot be deployed with this preset."
     assert lines[2:11] == [f"  ✗ east/org{n}: keys {n} are missing" for n in range(9)]
+
+
+def test_the_effects_of_a_refused_run_are_only_in_the_wide_output():
+    restarts = make_effect("nodes-restart", "peer", "bank/peer0 restarts")
+    preview = Preview((restarts,), (UPGRADE,), rows=ROWS, error=BevelError(Code.DESTRUCTIVE, "It needs a new ledger."))
+    assert summarize(preview) == ["Network net cannot be deployed with this preset."]
+    assert "  • bank/peer0 restarts" in summarize(preview, wide=True)
+
+
+def test_json_says_which_effects_are_permanent():
+    restarts = make_effect("nodes-restart", "peer", "bank/peer0 restarts")
+    preview = Preview((restarts, replace(restarts, is_one_way=True)), (UPGRADE,))
+    assert [effect["permanent"] for effect in json.loads(to_json("net", preview))["effects"]] == [False, True]
 
 
 def test_a_long_helm_value_is_shown_once_and_where_it_differs():

@@ -5,7 +5,7 @@ Admission policies can only be evaluated by the clusters, so the result is part 
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from bevel_tui.plan.decide.obstacle import format_obstacle
@@ -49,7 +49,17 @@ def check_admission(proposal: Proposal) -> Proposal:
     rejection = BevelError(
         Code.NOT_ADMITTED,
         "The clusters would reject part of this deployment. Nothing was changed.",
-        details=tuple(f"cluster {each.cluster}: {each.cause} [{each.code}]" for each in certain),
-        remedy=" ".join(dict.fromkeys(each.remedy for each in certain)),
+        details=tuple(_describe_obstacles(certain)),
+        remedy="\n".join(dict.fromkeys(each.remedy for each in certain)),
     )
     return replace(proposal, rejection=rejection)
+
+
+def _describe_obstacles(obstacles: Sequence[Problem]) -> Iterator[str]:
+    """Yield one line for all the obstacles that have the same code and remedy."""
+    groups: dict[tuple[str, str], list[Problem]] = {}
+    for obstacle in obstacles:
+        groups.setdefault((obstacle.code, obstacle.remedy), []).append(obstacle)
+    for first, *others in groups.values():
+        more = f" (and {len(others)} more like it)" if others else ""
+        yield f"cluster {first.cluster}: {first.cause}{more} [{first.code}]"

@@ -1,0 +1,30 @@
+"""A refusal gives its reason once, without the refusals that follow from it."""
+
+from __future__ import annotations
+
+import pytest
+
+from bevel_tui.records.effects import ConsentNeededError
+from tests.laws.sample_networks import NODES, deploy_in_turn, make_network
+
+
+def propose_organizations(ledger, edit):
+    network = make_network(ledger)
+    wanted = network.model_copy(update={"organizations": edit(network.organizations)})
+    return deploy_in_turn((ledger,)).propose(wanted)
+
+
+@pytest.mark.parametrize("ledger", NODES)
+def test_renaming_the_founder_has_one_reason_and_one_consent(ledger):
+    proposal = propose_organizations(ledger, lambda old: (old[0].model_copy(update={"name": "acme"}), *old[1:]))
+    undo, new_ledger = proposal.error.remedy.splitlines()
+    assert (proposal.error.details, undo) == ((), "Change organizations[0].name back to alpha.")
+    assert new_ledger.count("--allow-destructive") == 1
+    assert not isinstance(proposal.error, ConsentNeededError)
+    assert not [effect for effect in proposal.effects if effect.code.startswith(("member-", "consenter-"))]
+
+
+def test_the_deletions_of_one_organization_share_a_reason():
+    error = propose_organizations("fabric", lambda old: old[:2]).error
+    assert isinstance(error, ConsentNeededError)
+    assert error.details == ("gamma would be removed, along with its volumes, keys and ledger data",)
