@@ -178,7 +178,8 @@ def _list_check_warnings(view: RunView) -> list[str]:
 
 
 def _list_addresses(view: RunView) -> list[str]:
-    lines = list_main_addresses(view.endpoints)
+    order = {name: number for number, name in enumerate(view.clusters)}
+    lines = list_main_addresses(sorted(view.endpoints, key=lambda endpoint: order.get(endpoint.cluster, len(order))))
     if lines and any(step.kind == "cluster" for step in view.steps.values()):
         lines.insert(0, "these names resolve only inside the clusters; `contract` uses local ports")
     return lines

@@ -587,12 +587,16 @@ class Watching:
         return network if clusters == network.clusters else network.model_copy(update={"clusters": clusters})
 
     def _list_shown_feeds(self) -> tuple[ClusterFeed, ...]:
-        """Return the feeds to include in the snapshot: the networks' clusters, and any contexts that the user
-        specified.
+        """Return the feeds to include in the snapshot: the networks' clusters in the order of their presets, and any
+        contexts that the user specified.
         """
-        used = {id(feed) for network in self._documents.values() for feed in self._match_feeds(network).values()}
+        shown: dict[ContextChoice, ClusterFeed] = {}
+        for network in self._documents.values():
+            feeds = self._match_feeds(network)
+            shown |= {feeds[one.name].way: feeds[one.name] for one in network.clusters if one.name in feeds}
         named_ways = self._list_named_ways()
-        return tuple(feed for way, feed in self.feeds.items() if id(feed) in used or way in named_ways)
+        shown |= {way: feed for way, feed in self.feeds.items() if way in named_ways}
+        return tuple(shown.values())
 
     def _update_feeds(self) -> None:
         """Update each feed's cluster name and the namespaces it keeps."""
