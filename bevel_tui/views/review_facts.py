@@ -93,11 +93,13 @@ def _format_sizes(sizes: tuple[int, ...]) -> str:
 
 
 def measure_clusters(forecast: Forecast) -> dict[str, Footprint]:
-    """Return the footprint in each cluster, with the forecast's volume sizes."""
+    """Return the footprint in each cluster, in the preset's order, with the forecast's volume sizes."""
     storage: Counter[str] = Counter()
     for step, sizes in forecast.volumes:
         storage[step.cluster] += sum(sizes)
-    return {name: replace(needs, storage=storage[name]) for name, needs in footprint(forecast.plan).items()}
+    needs = footprint(forecast.plan)
+    names = dict.fromkeys([*(cluster.name for cluster in forecast.network.clusters), *needs])
+    return {name: replace(needs[name], storage=storage[name]) for name in names if name in needs}
 
 
 def _list_nodes(forecast: Forecast) -> list[tuple[str, str]]:

@@ -93,7 +93,9 @@ async def answer_wizard(user: Recorder) -> None:
     await user.until(lambda: picture(user.app).count("● ready") == 3, "three ready clusters")
     await user.show(1.5, "3 of 3 selected", after="space down space down space")
     await user.show(1, "Hyperledger Besu", after="ctrl+n")
-    await user.presses("ctrl+r")
+    for step in ("step 3 of 6", "step 4 of 6", "step 5 of 6", "step 6 of 6"):
+        await user.presses("ctrl+n")
+        await user.sees(step)
     await user.until(lambda: not user.app.activities.labels, "the end of the checks")
     await user.show(2.5, "Ready to deploy")
     await user.presses("ctrl+n")

@@ -116,7 +116,8 @@ def test_settings_with_good_defaults_are_asked_on_demand(setup: Setup) -> None:
 def test_the_defaults_take_about_fifteen_questions(setup: Setup) -> None:
     person = Person(("Which clusters", [CLUSTERS[0].context, "west-admin"]), ("Domain", "east.acme.org"))
     assert plain.run(setup, person, sandbox=True).way == "deploy"
-    assert len(person.asked) <= 17, person.asked
+    assert len(person.asked) <= 18, person.asked
+    assert "Where are the keys stored?" in person.asked
 
 
 def test_the_first_pass_asks_for_the_database_and_the_organization_names(setup: Setup) -> None:

@@ -82,7 +82,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.steps("ctrl+n", "down", "space", "ctrl+n", "ctrl+n", "enter", "down", "down")
         await ann.types("1")  # one orderer keeps the test short
         await ann.expect_screen("organizations", "Orderers")
-        await ann.steps("ctrl+r", "ctrl+n", "d")
+        await ann.steps("ctrl+n", "ctrl+n", "ctrl+n", "d")
         await ann.waits_for_run(1)
         await ann.expect_screen("deployed", "is deployed", "hostnames can be reached", "✓ Ledger")
         await ann.sees("No backup of the keys is recorded. B Back up")

@@ -29,7 +29,21 @@ from bevel_tui.ui.wizard.start import StartScreen
 from tests.platforms.besu_partners import make_file
 from tests.ui.contrast import legible
 from tests.ui.snapshot import SIZES, picture, running, settle, wait_for_text
-from tests.ui.wizard import CLUSTERS, EAST, WEST, Deployed, here, press, ready, ready_now, row, shows, type_text, wizard
+from tests.ui.wizard import (
+    CLUSTERS,
+    EAST,
+    WEST,
+    Deployed,
+    go_to_review,
+    here,
+    press,
+    ready,
+    ready_now,
+    row,
+    shows,
+    type_text,
+    wizard,
+)
 
 Snapshot = Callable[[Pilot[Any], str], None]
 
@@ -74,7 +88,7 @@ async def test_every_screen_at_every_size(
         await seen("services")
         await press(pilot, "ctrl+n")
         await seen("review")
-        for number, view in (("1", "preset"), ("2", "plan"), ("4", "command")):
+        for number, view in (("1", "preset"), ("2", "plan")):
             await press(pilot, number)
             await seen(f"review-{view}")
         await press(pilot, "ctrl+s")
@@ -121,7 +135,7 @@ async def test_from_nothing_to_a_preset_and_a_deployment(monkeypatch: pytest.Mon
         assert network.clusters[0].provider == "aws"
         assert not setup.dirty
         app.clear_notifications()
-        await press(pilot, "4")
+        await press(pilot, "1")
         shows(pilot, "bevel-tui deploy --preset besu-network.yaml", api.plan(network).id)
         # the next time it is offered first thing
         assert setup.recent is not None and setup.recent.paths() == (path.absolute(),)
@@ -211,19 +225,18 @@ async def test_the_review_follows_clusters_that_answer_late(monkeypatch: pytest.
     app, setup = wizard(monkeypatch, tmp_path)
     async with running(app, (120, 40)) as pilot:
         await two_clusters(pilot)
-        await press(pilot, "ctrl+r")
+        await go_to_review(pilot)
         shows(pilot, "Some answers have errors")
         for context in setup.draft.contexts:
             setup.record_survey_row(replace(setup.rows[context], simulated=True))
-        await pilot.pause(0.8)
-        shows(pilot, "example.test")
+        await wait_for_text(pilot, "example.test")
 
 
 async def test_the_review_leads_back_to_what_is_wrong(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     app, setup = wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=Deployed()))
     async with running(app, (120, 40)) as pilot:
         await two_clusters(pilot)
-        await press(pilot, "ctrl+r")
+        await go_to_review(pilot)
         assert here(pilot) == "review"
         shows(pilot, "Some answers have errors", "clusters[0].domain")
         await press(pilot, "ctrl+n")
@@ -384,7 +397,8 @@ async def test_the_wizard_offers_clusters_on_this_machine(monkeypatch: pytest.Mo
         await ready_now(pilot)
         await press(pilot, "enter")
         shows(pilot, "2 of 2 selected", "to be created")
-        await press(pilot, "ctrl+r", "ctrl+n")
+        await go_to_review(pilot)
+        await press(pilot, "ctrl+n")
         shows(pilot, "local.besu-network.west")
         await press(pilot, "d")
     assert [cluster.domain for cluster in deployed.calls[0][0].clusters] == ["east.example.test", "west.example.test"]
@@ -422,7 +436,7 @@ async def test_the_sandbox_is_first_without_a_kubeconfig(monkeypatch: pytest.Mon
         await press(pilot, "enter")
         assert here(pilot) == "clusters"
         shows(pilot, "simulated", "[x]")
-        await press(pilot, "ctrl+r")
+        await go_to_review(pilot)
         network = setup.draft.evaluate().network
         assert network is not None
         assert [c.domain for c in network.clusters] == ["east.example.test", "west.example.test"]
@@ -594,12 +608,13 @@ async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, 
         assert await read_signs() == "!!"
         await press(pilot, "down", "space")
         assert await read_signs() == "✓✓✓"
-        await press(pilot, "ctrl+n", "down", "ctrl+n", "ctrl+n", "enter", "tab", "tab", "3")
+        await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "ctrl+n", "enter", "tab", "tab", "3")
         assert await read_signs() == "!✓✓"
         shows(pilot, "Losing east stops the ledger.")
-        await press(pilot, "backspace", "ctrl+r")
+        await press(pilot, "backspace")
+        await go_to_review(pilot)
         await settle(pilot)
-        shows(pilot, "✓ The ledger survives the loss of any one cluster.", "which organizations have orderers")
+        shows(pilot, "✓ The ledger survives the loss of any one cluster.", "which organizations must keep")
 
 
 async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) -> None:
@@ -617,7 +632,7 @@ async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) 
         app.screen.query_one("#gateways").focus()
         await settle(pilot)
         await press(pilot, "down", "ctrl+r")
-        assert (here(pilot), setup.draft.gateway) == ("review", "ambassador")
+        assert (here(pilot), setup.draft.gateway) == ("organizations", "ambassador")
 
 
 async def test_the_ledgers_description_follows_the_cursor(monkeypatch, tmp_path) -> None:
@@ -647,7 +662,8 @@ async def test_the_review_is_not_ready_before_the_clusters_are_checked(monkeypat
         await two_clusters(pilot)
         for context in setup.draft.contexts:
             setup.record_survey_row(replace(setup.rows[context], simulated=True))
-        await pilot.press("ctrl+r")
+        await press(pilot, "ctrl+n", "ctrl+n", "ctrl+n", "ctrl+n")
+        await pilot.press("ctrl+n")
         await wait_for_text(pilot, "◐ Checking…")
         forecast.set_result(setup.estimate(setup.draft.evaluate().network))
         await wait_for_text(pilot, "✓ Ready to deploy")

@@ -15,6 +15,7 @@ from bevel_tui import api
 from bevel_tui.api import previews
 from bevel_tui.diagnosis.preflight.facts import ClusterFacts
 from bevel_tui.diagnosis.preflight.load_balancer import check_load_balancer
+from bevel_tui.network.wizard.questions import SECTIONS
 from bevel_tui.operations.deploy.plan_diff import Change, Preview
 from bevel_tui.plan.forecast import forecast_new_network
 from bevel_tui.records.effects import make_effect
@@ -164,6 +165,13 @@ async def press(pilot: Pilot[Any], *keys: str) -> None:
     for key in keys:
         await pilot.press(key)
         await ready_now(pilot)
+
+
+async def go_to_review(pilot: Pilot[Any]) -> None:
+    """Press Ctrl+R in each step at which it stops."""
+    for _ in SECTIONS:
+        if here(pilot) != "review":
+            await press(pilot, "ctrl+r")
 
 
 async def type_text(pilot: Pilot[Any], text: str) -> None:

@@ -6,7 +6,7 @@ from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import SWITCH, Draft
 from bevel_tui.network.wizard.choices import describe_test_status, name_gateway
 from bevel_tui.network.wizard.fields import field
-from bevel_tui.network.wizard.labels import name_field, read_permanent_phrases
+from bevel_tui.network.wizard.permanent_questions import list_permanent_questions
 from bevel_tui.network.wizard.proposals import new_settings
 from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
 from bevel_tui.platforms.common.versions.version_facts import find_advisories, read_current
@@ -49,13 +49,8 @@ def describe_ledger(draft: Draft, version: str = "") -> str:
 
 def list_permanent_choices(draft: Draft) -> dict[YamlPath, str]:
     """Return a phrase for each of the main answers that cannot be changed without creating a new ledger."""
-    phrases: dict[YamlPath, str] = {}
-    asked = [setting for section in questions.SECTIONS for setting in section.list_fields(draft)]
-    for name, phrase in read_permanent_phrases().items():
-        setting = next((setting for setting in asked if name_field(setting.path) == name), None)
-        if setting is not None:
-            phrases[setting.path] = phrase.format(setting.name_choice(draft.show(setting)))
-    return phrases
+    phrases = {question.field.path: question.phrase for question in list_permanent_questions(draft)}
+    return {path: phrase for path, phrase in phrases.items() if phrase}
 
 
 def describe_version_status(draft: Draft) -> tuple[str, str]:

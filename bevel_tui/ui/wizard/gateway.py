@@ -17,7 +17,7 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.card import Card
 from bevel_tui.ui.widgets.choice import CHOICE_LABEL_WIDTH, Choice, ListedChoice
 from bevel_tui.ui.widgets.form import Form
-from bevel_tui.ui.wizard.step import ShortcutStepScreen
+from bevel_tui.ui.wizard.step import StepScreen
 from bevel_tui.views.plan_needs import list_firewall_tasks
 
 _TYPE: YamlPath = ("gateway", "type")
@@ -34,14 +34,13 @@ def _list_editions(gateway: str) -> dict[str, Label]:
     return {f"{gateway}:{name}": edition.describe(name) if name == "edge-stack" else usual for name in edition.choices}
 
 
-class GatewayScreen(ShortcutStepScreen):
+class GatewayScreen(StepScreen):
     """Shows the available gateways, the ports to open, and the settings for each cluster.
 
     An option's ID is ``GATEWAY``, ``GATEWAY:EDITION`` or ``GATEWAY:existing``.
     """
 
     section_id = "gateway"
-    remark = "rest optional"
 
     def content(self) -> ComposeResult:
         refusals = self._list_unsupported_reasons()

@@ -20,6 +20,7 @@ from bevel_tui.network.wizard import questions, tables
 from bevel_tui.network.wizard.answers import place
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import explain_organizations, explain_term
+from bevel_tui.network.wizard.loss_outlook import find_draft_layout, spread_draft_voters
 from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.network.wizard.tables import ORGANIZATIONS, ListTable
 from bevel_tui.records.preset_problem import YamlPath
@@ -29,7 +30,7 @@ from bevel_tui.ui.widgets.dialog import link_actions
 from bevel_tui.ui.widgets.form import FieldRow, Form, draw_field_problem
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
-from bevel_tui.ui.wizard.step import ShortcutStepScreen
+from bevel_tui.ui.wizard.step import StepScreen
 
 _HELP = (
     "Each organization has its own keys and nodes. The first one, the founder, creates the ledger. "
@@ -41,16 +42,16 @@ _MAX_CELL_WIDTH = 32
 _FORM_ONLY = ("source", "registry")
 
 
-class OrganizationsScreen(ShortcutStepScreen):
+class OrganizationsScreen(StepScreen):
     """Shows a table and a form for editing organizations or the entries of another list."""
 
     section_id = "organizations"
-    remark = "optional"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("plus,insert", "add", "Add", show=False, id="organizations.add", tooltip="Add a row to the table"),
         Binding("minus,delete", "remove", "Remove", show=False, id="organizations.remove", tooltip="Remove the row under the cursor"),
         Binding("shift+up", "move(-1)", "Move up", id="organizations.earlier", tooltip="Move up. The first organization creates the ledger"),
         Binding("shift+down", "move(1)", "Move down", id="organizations.later", tooltip="Move down"),
+        Binding("s", "spread", "Spread", id="organizations.spread", tooltip="Spread the orderers or validators, so that any one cluster can be lost"),
         *(Binding(str(number), f"tab({number - 1})", show=False, id=f"organizations.table-{number}") for number in range(1, 5)),
     ]  # fmt: skip
 
@@ -206,6 +207,8 @@ class OrganizationsScreen(ShortcutStepScreen):
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Allow moving rows only in the organizations table, and not past either end."""
+        if action == "spread":
+            return self._list == ORGANIZATIONS and bool(find_draft_layout(self.draft))
         if action != "move":
             return super().check_action(action, parameters)
         if self._list != ORGANIZATIONS or not self.query(Table):
@@ -249,6 +252,11 @@ class OrganizationsScreen(ShortcutStepScreen):
         elif root is not None:
             tables.remove_entry(self.draft, root)
             await self.answered(())
+
+    async def action_spread(self) -> None:
+        """Apply the numbers of voters that the preview offers."""
+        spread_draft_voters(self.draft)
+        await self.answered(())
 
     async def action_move(self, by: int) -> None:
         self.select_entry(("organizations", self.draft.move_organization(self.table.cursor_row, by)))

@@ -24,7 +24,13 @@ from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import place
 from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.fields import Field
-from bevel_tui.network.wizard.labels import explain_organizations, explain_term, find_label, name_field
+from bevel_tui.network.wizard.labels import (
+    explain_organizations,
+    explain_term,
+    find_label,
+    name_field,
+    read_permanent_phrases,
+)
 from bevel_tui.network.wizard.loss_outlook import predict_losses
 from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.network.wizard.summary import summarize_section
@@ -295,6 +301,8 @@ class PlainWizard:
 
     def _is_essential(self, field: Field) -> bool:
         if name_field(field.path) in _ESSENTIAL:
+            return True
+        if name_field(field.path) in read_permanent_phrases() and not field.advanced:
             return True
         if name_field(field.path) in ("clusters.gateway_service", "clusters.gateway_address") and not field.advanced:
             return True

@@ -23,6 +23,7 @@ from bevel_tui import api
 from bevel_tui.network.model import Network
 from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import ValidationResult, place
+from bevel_tui.network.wizard.permanent_questions import find_skipped_question
 from bevel_tui.plan.forecast import Forecast
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
@@ -46,7 +47,7 @@ from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen, create_step_screen
 from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views import review_facts
-from bevel_tui.views.change_list import draw_review
+from bevel_tui.views.change_list import draw_effects, draw_review, is_blocked
 from bevel_tui.views.confirmation_text import targets
 from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.effects import list_needed_names
@@ -65,12 +66,11 @@ _MIN_WIDTH_FOR_COMMENTS = 120
 #: The width of the text in a dialog
 _DIALOG_WIDTH = 68
 _BACK = make_no_button("Back to review")
-View = Literal["document", "plan", "needs", "command", "changes"]
+View = Literal["document", "plan", "needs", "changes"]
 _VIEWS: tuple[tuple[View, str], ...] = (
     ("document", "Preset"),
     ("plan", "Plan"),
     ("needs", "Summary"),
-    ("command", "Command"),
     ("changes", "Changes"),
 )
 
@@ -90,7 +90,7 @@ async def _preview_with_consents(network: Network, options: RunOptions) -> Previ
 
 
 class ReviewScreen(StepScreen):
-    """Shows whether the network is ready to deploy, the answers, and tabs for the summary, preset, plan and command."""
+    """Shows whether the network is ready to deploy, the answers, and tabs for the preset, plan, summary and changes."""
 
     section_id = "review"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -106,9 +106,10 @@ class ReviewScreen(StepScreen):
         Binding("ctrl+r", "review", show=False, id="wizard.review"),
         *(
             # These keys are shown in the tab titles instead of the footer.
-            Binding(str(number), f"view('{view}')", title, show=False, id=f"review.{view}", tooltip=f"{title} tab")
-            for number, (view, title) in enumerate(_VIEWS, start=1)
+            Binding(number, f"view('{view}')", title, show=False, id=f"review.{view}", tooltip=f"{title} tab")
+            for number, (view, title) in zip("1235", _VIEWS, strict=True)
         ),
+        Binding("4", "command", "Command", show=False, id="review.command", tooltip="Show the equivalent command"),
     ]
 
     def __init__(self, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> None:
@@ -141,7 +142,7 @@ class ReviewScreen(StepScreen):
     def on_mount(self) -> None:
         with_help(
             self.query_one("#views"),
-            "\n\nPress 1 to 4 to see the preset, the plan, the summary, or the equivalent command. "
+            "\n\nPress 1 to 3 to see the preset with its equivalent command, the plan, or the summary. "
             "Press Ctrl+S to save the preset, or Ctrl+N to deploy.",
         )
         self.set_focus(self.query_one("#answers"))
@@ -332,6 +333,10 @@ class ReviewScreen(StepScreen):
         self._show_view()
         self.query_one("#views", VerticalScroll).scroll_home(animate=False)
 
+    def action_command(self) -> None:
+        """Show the tab that has the equivalent command. For a running network, that is the fourth one, Changes."""
+        self.action_view("document" if self._compared is None else "changes")
+
     def on_tab_chosen(self, event: TabChosen) -> None:
         self.action_view(_VIEWS[event.index][0])
 
@@ -345,8 +350,7 @@ class ReviewScreen(StepScreen):
         view.update(self._build_view_content())
 
     def on_resize(self) -> None:
-        if self._view != "command":
-            self._show_view()
+        self._show_view()
 
     def _build_view_content(self) -> Content:
         network = self.draft.evaluate().network
@@ -356,22 +360,21 @@ class ReviewScreen(StepScreen):
                 ("Some answers have errors.\n\n", "bold"),
                 "Select an error in the list of answers and press Enter to fix it.",
             )
+        command = self.setup.command(self._needed_names)
         if self._view == "document":
             room = self.query_one("#views").size.width
-            return yaml_content(
-                (self.setup.text() or "") if room >= _MIN_WIDTH_FOR_COMMENTS else self.setup.plain_text()
-            )
-        if self._view == "command":
-            note = "" if self.setup.saved else "Press Ctrl+S to save the preset first. "
-            note += f"The preset produces the same plan ({api.plan(network).id}) on every machine."
-            command = f"  {self.setup.command(self._needed_names)}\n\n"
-            return Content.assemble(("Equivalent command\n\n", "bold"), command, (note, "$text-muted"))
+            text = (self.setup.text() or "") if room >= _MIN_WIDTH_FOR_COMMENTS else self.setup.plain_text()
+            advice = "To deploy this preset" if self.setup.saved else "Save this preset with Ctrl+S. To deploy it"
+            return yaml_content(f"# {advice} (plan {api.plan(network).id}):\n# {command}\n{text}")
         box = self.query_one("#views")
         # Reserve room for the scrollbar, which may only appear once the text is drawn.
         bar = 0 if box.show_vertical_scrollbar else box.styles.scrollbar_size_vertical
         width = max(30, box.scrollable_content_region.width - bar)
         if self._view == "changes":
-            return self._draw_changes(width)
+            changes = self._draw_changes(width)
+            if self._preview is None or not self._preview.changes or is_blocked(self._preview):
+                return changes
+            return Content.assemble(changes, (f"\n\nEquivalent command: {command}", "$text-muted"))
         if self._view == "plan":
             return plan_summary.plan_graph(forecast.plan, width)
         canvas = Canvas(width)
@@ -390,6 +393,11 @@ class ReviewScreen(StepScreen):
         errors = self.draft.evaluate().errors
         if errors:
             self.notify(errors[0].message, title="Incomplete", severity="error")
+            return
+        skipped = find_skipped_question(self.draft, self.setup.shown_questions, self.section_id)
+        if skipped is not None:  # an answer that was edited from here has added it
+            self.app.push_screen(create_step_screen(skipped.section.id, self.setup, editing=True))
+            self.explain_stop(skipped)
             return
         if self.setup.hooks.deploy is None:
             self.notify(f"Save the preset and run: {self.setup.command()}", title="Deploy")
@@ -411,7 +419,7 @@ class ReviewScreen(StepScreen):
             self.action_view("changes")
         elif self._preview is not None and self._preview.is_refused:
             self.action_view("changes")
-            text = "The changes marked ✗ cannot be made to a running network."
+            text = "This change is refused. The Changes tab shows why."
             self.notify(text, title="Not deployed", severity="error")
         elif self._needed_names:
             self._ask_consent(self._needed_names)
@@ -441,7 +449,9 @@ class ReviewScreen(StepScreen):
 
         saving = f"\n\n{self.setup.saved} will be saved first." if saves else ""
         command = f"\n\nEquivalent command: {self.setup.command(names)}"
-        text = Content.assemble(self._draw_changes(_DIALOG_WIDTH), saving, (command, "$text-muted"))
+        name = str(self.draft.get(("name",)))
+        effects = draw_effects(name, replace(self._preview, error=None), Canvas(_DIALOG_WIDTH)) if self._preview else []
+        text = Content.assemble(join_lines(effects), saving, (command, "$text-muted"))
         show_dialog(self.app, ask_consent("This deployment deletes data", text, names, verb="Deploy"), deploy)
 
     def _confirm_deployment(self) -> None:

@@ -23,7 +23,6 @@ class ServicesScreen(StepScreen):
     """The form for the Options step. Ctrl+T tests the secret references and chart sources."""
 
     section_id = "services"
-    remark = "optional"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding(
             "ctrl+t", "try", "Test secrets", id="services.try", tooltip="Test whether secrets and chart sources exist"

@@ -113,6 +113,8 @@ class Setup:
     consent: tuple[str, ...] = ()
     #: The effects that the review showed for the next deployment, which the run must not exceed
     shown: ShownEffects | None = None
+    #: The paths of the questions that the user has seen since the wizard started over
+    shown_questions: set[YamlPath] = field(default_factory=set)
     #: How many times the wizard has started over. Screens created before the last restart are outdated.
     restart_count: int = 0
     _draft: Draft | None = None
@@ -160,6 +162,7 @@ class Setup:
         self.load(network, saved)
         self.source = "own" if self.simulated is None else "simulated"
         self._selections.clear()
+        self.shown_questions.clear()
         self.restart_count += 1
 
     def load(self, network: Network | None, saved: Path | None) -> None:

@@ -17,6 +17,7 @@ from textual.widgets import Static
 
 from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import Draft, place
+from bevel_tui.network.wizard.permanent_questions import PermanentQuestion, find_skipped_question
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.palette import PaletteCommand
@@ -98,11 +99,15 @@ class StepScreen(BaseScreen):
     """
 
     section_id: ClassVar[str] = ""
-    #: What the header says after the step's number
-    remark: ClassVar[str] = ""
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", id="wizard.next", tooltip="Go to the next step"),
-        Binding("ctrl+r", "review", "Review", id="wizard.review", tooltip="Skip to the review"),
+        Binding(
+            "ctrl+r",
+            "review",
+            "Review",
+            id="wizard.review",
+            tooltip="Go to the review, stopping at any permanent question",
+        ),
         # Priority overrides Ctrl+E (end of line) in text fields, where the End key still works.
         Binding(
             "ctrl+e", "more", "Advanced", id="wizard.more", tooltip="Show or hide advanced settings", priority=True
@@ -118,6 +123,8 @@ class StepScreen(BaseScreen):
         self._focus = focus
         self._shown_before = False
         self._pending_paths: set[YamlPath] = set()
+        #: The questions that this step had when it was last drawn, except for the advanced ones
+        self._drawn_paths: list[YamlPath] = []
         self._beginning = setup.restart_count
         self._position = questions.SECTIONS.index(self.section)
 
@@ -152,11 +159,7 @@ class StepScreen(BaseScreen):
                 yield StepButton("‹ Back", "back")
                 yield Static(id="between-buttons")
                 yield StepButton("Save as a preset", "save")
-                yield from self.make_forward_buttons()
-
-    def make_forward_buttons(self) -> ComposeResult:
-        """Yield the buttons that lead to a later step."""
-        yield StepButton(self._name_next_step(), "next")
+                yield StepButton(self._name_next_step(), "next")
 
     def _name_next_step(self) -> str:
         following = questions.SECTIONS[self._position + 1 :]
@@ -169,8 +172,7 @@ class StepScreen(BaseScreen):
         yield from ()
 
     def on_mount(self) -> None:
-        progress = f"step {self._position + 1} of {len(questions.SECTIONS)}"
-        self.header.crumbs = (f"{progress}, {self.remark}" if self.remark and not self.editing else progress,)
+        self.header.crumbs = (f"step {self._position + 1} of {len(questions.SECTIONS)}",)
         self.show_answers()
 
     def on_unmount(self) -> None:
@@ -193,12 +195,17 @@ class StepScreen(BaseScreen):
         """Update everything outside the forms after an answer has changed."""
         self.header.network = str(self.draft.get(("name",))) if self.draft.clusters else ""
         self.header.simulated = self.setup.is_simulated
+        self._drawn_paths = self._list_basic_paths()
+        self.setup.shown_questions.update(self._drawn_paths)
         errors = [(questions.section_of(error, self.draft), error) for error in self.draft.evaluate().errors]
         self.query_one(Steps).mark_errors({section.id for section, _ in errors})
         self._show_other_error(errors)
         self._draw_network()
         if self.is_current:
             self.setup.store_draft("review" if self.editing else self.section_id)
+
+    def _list_basic_paths(self) -> list[YamlPath]:
+        return [field.path for field in self.section.list_fields(self.draft) if not field.advanced]
 
     def _show_other_error(self, errors: list[tuple[questions.Section, PresetProblem]]) -> None:
         """Show the first error from another step, to explain the error marks in the progress line or the preview.
@@ -330,8 +337,20 @@ class StepScreen(BaseScreen):
         outcome = self._take_highlighted()
         if outcome == "answered" and questions.errors_of(self.section, self.draft):
             self.call_later(self._ask_new_questions, section_id)
-        elif outcome != "unfolded":
+        elif outcome != "unfolded" and not self._stay_for_new_question():
             self._leave_if_valid(section_id)
+
+    def _stay_for_new_question(self) -> bool:
+        """If the last answer has added a question to this step, show and focus it, and return True."""
+        added = [path for path in self._list_basic_paths() if path not in self._drawn_paths]
+        if added:
+            self.call_later(self._show_question, added[0])
+        return bool(added)
+
+    async def _show_question(self, path: YamlPath) -> None:
+        await self.answered(())
+        for form in self.query(Form):
+            form.focus_first(path)
 
     async def _ask_new_questions(self, section_id: str) -> None:
         """Show the fields that the last answer has added, so that an error can appear at its field."""
@@ -355,8 +374,25 @@ class StepScreen(BaseScreen):
             self.go(section_id)
 
     def go(self, section_id: str) -> None:
-        """Go to a step, returning to its screen if it is already open."""
+        """Go to a step, or to an earlier one that has a permanent question which the user has not seen."""
         self.app.clear_notifications()
+        skipped = find_skipped_question(self.draft, self.setup.shown_questions, section_id)
+        if skipped is None:
+            self._open_step(section_id)
+            return
+        if skipped.section is self.section:
+            self.call_later(self._show_question, skipped.field.path)
+        else:
+            self._open_step(skipped.section.id)
+        self.explain_stop(skipped)
+
+    def explain_stop(self, question: PermanentQuestion) -> None:
+        """Tell the user why the wizard shows a question before the step that they asked for."""
+        text = f"You can't later change {question.phrase}." if question.phrase else "Some of its answers are permanent."
+        self.notify(text, title="Check this step first", timeout=4)
+
+    def _open_step(self, section_id: str) -> None:
+        """Open a step, returning to its screen if it is already open."""
         for depth, screen in enumerate(reversed(self.app.screen_stack)):
             if isinstance(screen, StepScreen) and screen.section_id == section_id and not screen.editing:
                 for _ in range(depth):
@@ -394,7 +430,7 @@ class StepScreen(BaseScreen):
 
     def action_review(self) -> None:
         """Go to the review step, which lists any errors and links back to them."""
-        if self._take_highlighted() == "unfolded":
+        if self._take_highlighted() == "unfolded" or self._stay_for_new_question():
             return
         if self.editing:
             self.dismiss()
@@ -404,22 +440,6 @@ class StepScreen(BaseScreen):
     def action_save(self, after: Callable[[], None] | None = None) -> None:
         """Save the preset, then call `after`."""
         PresetSaver(self.app, self.setup, after, on_change=partial(self.call_later, self.answered, ())).save()
-
-
-class ShortcutStepScreen(StepScreen):
-    """A step after which every question has a proposal, so it prominently offers to skip to the review."""
-
-    BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("ctrl+r", "skip", "Skip to review", id="wizard.review", tooltip="Accept the remaining proposals"),
-    ]
-
-    def make_forward_buttons(self) -> ComposeResult:
-        if not self.editing:
-            yield StepButton("Skip to review »", "skip")
-        yield from super().make_forward_buttons()
-
-    def action_skip(self) -> None:
-        self.complete("review")
 
 
 def create_step_screen(
