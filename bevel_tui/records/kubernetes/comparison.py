@@ -15,6 +15,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
+from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.records.text.quantities import number
 
@@ -224,6 +225,8 @@ def _is_automatic(change: FieldChange, kind: str) -> bool:
     """
     if change.path == ("spec", "replicas"):
         return change.new != 0 and not _MANUAL_TOOL.match(change.manager)
+    if change.path[-1] in ANNOTATIONS and change.new and not change.manager:
+        return True  # `destroy` has withdrawn one network's names from a shared gateway, and left the field to Helm
     is_own = change.manager == "bevel-tui" and kind in RENEWED_KINDS
     is_helm_mark = change.path[0] == "metadata" and change.path[-1].startswith(
         ("meta.helm.sh/", "app.kubernetes.io/managed-by")
