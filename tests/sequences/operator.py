@@ -214,8 +214,9 @@ async def at_work(
 ) -> AsyncIterator[Operator]:
     """An operator with empty simulated clusters, in the current folder."""
     names = networks.CLUSTERS[:clusters]
+    names += (SPARE,) if has_spare else ()
     served = serve(
-        [ClusterSpec(name) for name in ((*names, SPARE) if has_spare else names)],
+        [ClusterSpec(name) for name in names],
         state_dir=Path("state").absolute(),
         domains=[f"{name}.example.test" for name in names],
     )

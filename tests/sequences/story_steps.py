@@ -30,7 +30,9 @@ def told(platform: str, clusters: int) -> Callable[[Story], Callable[[], None]]:
     return decorate
 
 
-def starting_from(beginning: Story, platform: str, clusters: int) -> Callable[[Story], Callable[[SavedStates], None]]:
+def starting_from(
+    beginning: Story, platform: str, clusters: int, *, has_spare: bool = False
+) -> Callable[[Story], Callable[[SavedStates], None]]:
     """Like `told`, but the story continues a copy of `beginning`, which consecutive tests run only once."""
 
     def decorate(story: Story) -> Callable[[SavedStates], None]:
@@ -38,7 +40,7 @@ def starting_from(beginning: Story, platform: str, clusters: int) -> Callable[[S
         stages = [_RunStory(_STORIES.index(part)) for part in (beginning, story)]
 
         def test(states: SavedStates) -> None:
-            list(states.run(Setup(platform, clusters), stages))
+            list(states.run(Setup(platform, clusters, has_spare), stages))
 
         return test
 

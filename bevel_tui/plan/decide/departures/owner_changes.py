@@ -31,9 +31,7 @@ def list_owner_changes(proposal: Proposal) -> list[Effect]:
     sentence = f"from now on, you are recorded as the operator of {join_names(selected)}"
     handed_over = sorted(operators.select_own_names(proposal.network, stored).difference(selected))
     if handed_over:
-        sentence += (
-            f", and no longer of {join_names(handed_over)}. Later changes wait for that operator's handoff bundles"
-        )
+        sentence += f", and no longer of {join_names(handed_over)}. This and later deployments may wait for that operator's handoff bundles"
     return [make_effect(OWNER_CHANGES, ", ".join(selected), sentence, "warning")]
 
 
