@@ -49,6 +49,8 @@ SETTING_REVERTED = "setting-reverted"
 SETTING_DIFFERS = "setting-differs"
 #: `Effect.code`: a deployment replaces the stored operator of some organizations
 OWNER_CHANGES = "owner-changes"
+#: `Effect.code`: a rule would refuse the previous preset after this deployment
+PERMANENT_CHANGE = "permanent-change"
 #: effects that describe the current state, so they are shown even if nothing would change
 STANDING_EFFECTS = frozenset(
     {USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED, ALLOWLIST_DIFFERS, SETTING_DIFFERS, OWNER_CHANGES}

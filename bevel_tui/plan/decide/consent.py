@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import stored_records
-from bevel_tui.records.effects import Effect, ShownEffects
+from bevel_tui.records.effects import PERMANENT_CHANGE, Effect, ShownEffects
 from bevel_tui.records.errors import BevelError, Code
 
 #: effects that are fully identified by their code and objects. Their text may change once an earlier step has run
@@ -48,7 +48,7 @@ def require_consent(proposal: Proposal) -> None:
 
 def _was_shown(effect: Effect, shown: ShownEffects) -> bool:
     """Return whether the user was shown this effect, or the same effect on a superset of its objects."""
-    if effect in shown.effects:
+    if effect in shown.effects or effect.code == PERMANENT_CHANGE:  # it is about a later run, not about this one
         return True
     alike = [other for other in shown.effects if (other.code, other.is_loss) == (effect.code, effect.is_loss)]
     shown_objects = {name for other in alike for name in other.objects}

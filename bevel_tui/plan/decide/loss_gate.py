@@ -86,10 +86,14 @@ def _drop_consequences(refused: Sequence[Refusal]) -> list[Refusal]:
 
     Those rules have judged a ledger that can never exist, so their refusals follow from the first one or don't matter.
     """
-    cause = next((refusal for refusal in refused if refusal.effect.kind in {"never", "found"}), None)
+    cause = next((refusal for refusal in refused if _is_impossible(refusal.effect)), None)
     if cause is None:
         return list(refused)
     return [refusal for refusal in refused if refusal.is_about_state or refusal.row is cause.row]
+
+
+def _is_impossible(effect: Effect) -> bool:
+    return effect.kind in {"never", "found"} or effect.action == "rename-cluster"
 
 
 def _list_reasons(refused: Sequence[Refusal]) -> Iterator[str]:

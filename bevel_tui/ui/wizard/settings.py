@@ -34,7 +34,8 @@ from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.wizard.saving import PresetSaver
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import create_step_screen
-from bevel_tui.views.effects import list_effect_rows
+from bevel_tui.views.change_list import is_blocked
+from bevel_tui.views.effects import list_effect_rows, rank_effects
 from bevel_tui.views.state_labels import clean, plural
 
 if TYPE_CHECKING:
@@ -50,11 +51,13 @@ _COLUMNS = {"Scope": 0.17, "Setting": 0.28, "Value": 0.22, "Effect": 0.33}
 def _list_effects(preview: Preview) -> list[tuple[str, str]]:
     """Return a (symbol, text) pair for each effect of an edit, most severe first.
 
-    Field paths are omitted because the edit's row already shows the field.
+    Field paths are omitted because the edit's row already shows the field. A refused edit only gets its refusals.
     """
     refusals = [change for change in preview.changes if change.group == "refuse" and not change.is_effect]
     effects = tuple(replace(effect, path="") for effect in preview.effects)
     rows = [("-" if change.needs else "✗", change.cause) for change in refusals]
+    if is_blocked(preview):
+        return [*dict.fromkeys(rows), *rank_effects(effect for effect in effects if effect.is_guarded)]
     return [*dict.fromkeys(rows), *list_effect_rows(replace(preview, effects=effects))]
 
 

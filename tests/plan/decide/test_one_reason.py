@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from bevel_tui.network.model import Network
 from bevel_tui.records.effects import ConsentNeededError
 from tests.laws.sample_networks import NODES, deploy_in_turn, make_network
 
@@ -28,3 +29,11 @@ def test_the_deletions_of_one_organization_share_a_reason():
     error = propose_organizations("fabric", lambda old: old[:2]).error
     assert isinstance(error, ConsentNeededError)
     assert error.details == ("gamma would be removed, along with its volumes, keys and ledger data",)
+
+
+def test_a_renamed_cluster_is_not_also_reported_as_a_move():
+    text = make_network("besu").model_dump_json(by_alias=True)
+    text = text.replace('"name":"east"', '"name":"eu"').replace('"cluster":"east"', '"cluster":"eu"')
+    error = deploy_in_turn(("besu",)).propose(Network.model_validate_json(text)).error
+    assert error.details == ("cluster eu was deployed under the name east",)
+    assert "--allow-destructive" not in error.remedy

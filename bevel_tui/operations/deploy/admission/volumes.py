@@ -118,7 +118,7 @@ def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object 
     if quantity(planned.size) < min(quantity(current_size), quantity(get_size(installed))):
         return (
             f"{name} is {current_size} and cannot shrink to {planned.size}",
-            f"Restore the previous size in the preset ({_FIELDS}).",
+            f"Keep at least the current size in the preset ({_FIELDS}).",
         )
     return None
 
@@ -136,7 +136,7 @@ def _check_expansion(running: ObservedState, cluster: str, planned: PlannedClaim
     refusal = running.answer(PatchDryRun(cluster, ref, json.dumps(patch)))
     if not refusal:
         return None
-    remedy = f"Restore the previous size in the preset ({_FIELDS})."
+    remedy = f"Keep the current size in the preset ({_FIELDS})."
     if is_chart_class or "must support resize" in refusal:
         start = kubectl(running.clusters[cluster].context)
         command = f"{start} patch storageclass {name} -p {quoted(json.dumps(ALLOW_EXPANSION))}"

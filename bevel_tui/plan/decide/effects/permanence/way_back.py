@@ -18,12 +18,10 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
-from bevel_tui.records.effects import Effect
+from bevel_tui.records.effects import PERMANENT_CHANGE, Effect
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.enumerations import join_names
 
-#: the `Effect.code` of the effects that this module adds
-PERMANENT_CHANGE = "permanent-change"
 #: The way back is accepted after these effects, but leaves their result in place. Maps each code to the words that its
 #: sentence needs in order to say so.
 _LASTING = {
@@ -52,12 +50,13 @@ def announce_permanent_changes(proposal: Proposal) -> Proposal:
         each.name for each in former.deployed.organizations
     }
     effects = [_mark_lasting(effect, added) for effect in proposal.effects]
-    announcements = list(_announce_closing(proposal, former, new))
+    closed = _list_closed(former, new)
+    announcements = [_describe_closing(closed)] if closed else []
     has_run = former.is_complete or former.completed is not None
     if has_run and proposal.network != former.deployed:
         way_back = _propose_way_back(proposal, former, new)
         announced = {name for each in effects if each.is_permanent for name in (each.path, each.subject) if name}
-        announced |= {effect.subject for effect in announcements}
+        announced |= {f"organizations.{name}.exposure" for name in closed}
         announcements += _announce_additions(way_back, only_nodes=bool(announced))
         for obstacle in way_back.effects:
             if obstacle.is_guarded and announced.isdisjoint((obstacle.path, obstacle.subject)):
@@ -90,13 +89,14 @@ def _propose_way_back(proposal: Proposal, former: PermanentFacts, new: RecordedS
     return add_option_effects(way_back)
 
 
-def _announce_closing(proposal: Proposal, former: PermanentFacts, new: PermanentFacts) -> Iterator[Effect]:
-    """Announce the organizations that are closed, whether by the preset or by `bevel-tui close`."""
+def _list_closed(former: PermanentFacts, new: PermanentFacts) -> list[str]:
+    """Return the organizations that the run closes, whether because of the preset or of `bevel-tui close`."""
     was_open = [name for name, joined in former.joined.items() if joined.exposure != "closed"]
-    names = [name for name in was_open if name in new.joined and new.joined[name].exposure == "closed"]
-    for name in names[:1]:
-        sentence = f"{join_names(names)} cannot be reopened after being closed"
-        yield _make_announcement(f"organizations.{name}.exposure", sentence)
+    return [name for name in was_open if name in new.joined and new.joined[name].exposure == "closed"]
+
+
+def _describe_closing(names: Sequence[str]) -> Effect:
+    return _make_announcement(", ".join(names), f"{join_names(names)} cannot be reopened after being closed")
 
 
 def _announce_additions(way_back: Proposal, *, only_nodes: bool) -> Iterator[Effect]:
