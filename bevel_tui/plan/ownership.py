@@ -104,6 +104,10 @@ def _is_needed_by_receiver(step: Step, need: Step) -> bool:
     return need.organization in step.receivers
 
 
+def _list_direct_needs(step: Step) -> tuple[str, ...]:
+    return (*step.needs, *step.upgrades_after) if isinstance(step, ReleaseStep) else step.needs
+
+
 def awaited_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
     """Return the other operators' steps that our steps directly depend on.
 
@@ -114,7 +118,7 @@ def awaited_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
     dependants_by_step: dict[str, list[Step]] = {}
     for step in steps:
         if step.managed and not _is_import(step):
-            for need in step.needs:
+            for need in _list_direct_needs(step):
                 if need in unmanaged and not _is_needed_by_receiver(step, unmanaged[need]):
                     dependants_by_step.setdefault(need, []).append(step)
     return {name: tuple(dependants) for name, dependants in dependants_by_step.items()}
@@ -130,7 +134,7 @@ def owed_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
     dependants_by_step: dict[str, list[Step]] = {}
     for step in steps:
         if not step.managed:
-            for need in step.needs:
+            for need in _list_direct_needs(step):
                 if need in ours:
                     dependants_by_step.setdefault(need, []).append(step)
     return {name: tuple(dependants) for name, dependants in dependants_by_step.items()}

@@ -28,6 +28,7 @@ from bevel_tui.platforms.fabric.names import (
     orderer_name,
 )
 from bevel_tui.records.network import Network
+from bevel_tui.records.text.enumerations import join_names
 
 #: the participants or orderers that each channel was created with
 NamesByChannel = Mapping[str, tuple[str, ...]]
@@ -38,11 +39,12 @@ NamesByChannel = Mapping[str, tuple[str, ...]]
 ListedPart = Literal["consenters", "Application", "Orderer", "policies", "chaincodes", "settings"]
 #: the key of the ledger's sequence number among the settings of a channel or a chaincode definition
 SEQUENCE = "sequence"
+UpdateKind = Literal["member", "group", "consenter", "endpoints"]
 
 
 @dataclass(frozen=True, slots=True)
 class Update:
-    """A channel configuration update that adds or removes an organization, or one of its orderers if `orderer` is set.
+    """A channel configuration update that concerns one organization. See `kind` for what it changes.
 
     `number` counts the updates of the channel, and `orderer` is a release name. The `signers` sign in order, and the
     last one submits the update. Until the update is done, `replaces` holds the previous update with the same subject.
@@ -60,12 +62,31 @@ class Update:
     shares_definition: bool = field(default=False, compare=False)
     #: for an external organization, its `ExternalOrganization.digest` at the time of its admission
     partner: str = ""
+    #: whether the organization joins or leaves the Orderer group, at a time when it has no consenter
+    group: bool = False
+    #: the orderers whose endpoints the organization lists afterwards, if the update only changes those
+    endpoints: tuple[str, ...] | None = None
+    #: whether the peers restart afterwards, to learn the endpoints; False for the updates that older versions planned
+    restarts_peers: bool = False
     #: Whether the Jobs do nothing if they are installed again. A partner's updates are never repeated, because the
     #: record may be older than the channel. Unlike `state`, this changes the plan, so it is compared.
     is_spent: bool = field(init=False, repr=False)
+    #: Whether this is an unfinished change to the Orderer group, which other steps wait for. They never wait for a
+    #: finished one, because its Jobs need a quorum that only those steps may bring back.
+    is_awaited: bool = field(init=False, repr=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "is_spent", bool(self.partner) and self.state == "done")
+        object.__setattr__(self, "is_awaited", self.kind != "member" and self.state != "done")
+
+    @property
+    def kind(self) -> UpdateKind:
+        """What changes: the channel's members, its Orderer group, one consenter, or the organization's endpoints."""
+        if self.orderer:
+            return "consenter"
+        if self.endpoints is not None:
+            return "endpoints"
+        return "group" if self.group else "member"
 
     @property
     def release(self) -> str:
@@ -74,12 +95,9 @@ class Update:
         return shorten_name(self.channel, HELM_RELEASE - len(suffix)) + suffix
 
     @property
-    def subject(self) -> tuple[str, str, str]:
-        """The channel, organization and orderer that the update affects.
-
-        Only the latest update per subject is stored.
-        """
-        return self.channel, self.organization, self.orderer
+    def subject(self) -> tuple[str, str, UpdateKind, str]:
+        """The channel, organization, kind and orderer of the update. Only the latest update per subject is stored."""
+        return self.channel, self.organization, self.kind, self.orderer
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,6 +108,25 @@ class UnsignedUpdate:
     voters: tuple[str, ...]
     #: the policy that applies instead of a majority, if any
     policy: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class _Signers:
+    """The `voters` who sign an update, and whether they meet the `policy`, which is a majority if it is empty."""
+
+    names: tuple[str, ...]
+    voters: tuple[str, ...]
+    is_enough: bool
+    policy: str = ""
+
+    def describe_need(self, channel: str) -> str:
+        """Return why an absent signer is needed."""
+        if self.policy:
+            return f"those present do not satisfy the Admins policy of channel {channel}, {self.policy}"
+        if len(self.voters) == 1:
+            return f"only it can sign this update of channel {channel}"
+        count = count_majority(len(self.voters))
+        return f"{count} of {join_names(self.voters)} must sign this update of channel {channel}"
 
 
 def name_list(channel: str, part: ListedPart) -> str:
@@ -119,7 +156,7 @@ class ManualChanges:
 
 def members_of_channel(channel: str, made: NamesByChannel, updates: Iterable[Update]) -> tuple[str, ...]:
     """Return the member organizations of a channel after applying the updates."""
-    changes = ((u.organization, u.joins) for u in updates if u.channel == channel and not u.orderer)
+    changes = ((u.organization, u.joins) for u in updates if u.channel == channel and u.kind == "member")
     return _apply_changes(made.get(channel, ()), changes)
 
 
@@ -162,10 +199,29 @@ def owner_of(orderer: str) -> str:
 def list_ordering_organizations(channel: str, made: NamesByChannel, updates: Sequence[Update]) -> tuple[str, ...]:
     """Return the organizations in a channel's Orderer group.
 
-    An organization leaves the group when its last consenter is removed.
+    An organization is admitted before it gets a consenter, and leaves the group when its last consenter is removed.
     """
     owners = {owner_of(name) for name in consenters_of_channel(channel, made, updates)}
-    return tuple(name for name in dict.fromkeys(map(owner_of, made.get(channel, ()))) if name in owners)
+    is_admitted = dict.fromkeys(map(owner_of, made.get(channel, ())), False)
+    for update in sorted(updates, key=lambda update: update.number):
+        if update.channel == channel and update.kind in ("group", "consenter"):
+            is_admitted[update.organization] = update.joins
+    return tuple(name for name in is_admitted if is_admitted[name] or name in owners)
+
+
+def list_endpoints(channel: str, owner: str, made: NamesByChannel, updates: Sequence[Update]) -> set[str]:
+    """Return the release names of an organization's consenters that a channel lists as endpoints."""
+    consenters = consenters_of_channel(channel, made, updates)
+    names = {name.partition("/")[2] for name in consenters if owner_of(name) == owner}
+    listed = set(names)
+    for update in sorted(updates, key=lambda update: update.number):
+        if (update.channel, update.organization) != (channel, owner):
+            continue
+        if update.endpoints is not None:
+            listed = set(update.endpoints)
+        elif update.orderer and update.joins:
+            listed.add(update.orderer)
+    return listed & names
 
 
 def withdraw_update(update: Update) -> tuple[Update, ...]:
@@ -183,6 +239,7 @@ class UpdatePlanner:
     - `manual_changes`: changes made without bevel-tui to the organizations that can sign, keyed by `name_list`.
     - `msp_ids`: the custom MSP IDs, including those of departed organizations.
     - `missing`: the (channel, member or consenter) pairs that were removed without bevel-tui, and are added again.
+    - `absent`: organizations that cannot sign in this run. `needed` has those without which an update is impossible.
     """
 
     def __init__(
@@ -195,8 +252,12 @@ class UpdatePlanner:
         manual_changes: Mapping[str, ManualChanges] | None = None,
         msp_ids: Mapping[str, str] | None = None,
         missing: Collection[tuple[str, str]] = (),
+        absent: Collection[str] = (),
     ) -> None:
         self._missing = missing
+        self._absent = absent
+        #: the absent organizations that the updates need, each with the reason for `require_organizations`
+        self.needed: dict[str, str] = {}
         self._msp_ids = msp_ids or {}
         self._manual_changes = manual_changes or {}
         self.updates: list[Update] = []
@@ -204,18 +265,31 @@ class UpdatePlanner:
         #: prepared updates that are no longer needed
         self.withdrawn: list[Update] = []
         self._network = network
-        self._leaving = leaving
+        self._leaving = [name for name in leaving if name not in absent]
         self._returning = returning
         self._used_numbers = used_numbers or {}
         self._remaining = {organization.name: organization for organization in network.organizations}
         for update in updates:
-            can_finish = all(name in self._remaining or name in leaving for name in update.signers)
+            can_finish = all(map(self._can_sign, update.signers))
             can_finish = can_finish and not self._has_new_definition(update)
             if update.state == "prepared" or (update.state == "unknown" and not can_finish):
                 self.withdrawn.append(update)
                 self.updates += withdraw_update(update)
             else:
                 self.updates.append(update)
+
+    def _can_sign(self, name: str) -> bool:
+        return name in self._leaving or (name in self._remaining and name not in self._absent)
+
+    @property
+    def _has_one_operator(self) -> bool:
+        """Whether the plan may depend on what only this operator knows, such as who is leaving."""
+        return all(organization.managed for organization in self._remaining.values())
+
+    def _require(self, names: Iterable[str], reason: str) -> None:
+        for name in names:
+            if name in self._absent:
+                self.needed.setdefault(name, reason)
 
     def _has_new_definition(self, update: Update) -> bool:
         partner = list_partners(self._network, update.channel).get(update.organization)
@@ -259,51 +333,121 @@ class UpdatePlanner:
                 update = Update(channel.name, 0, name, joins, (), shares_definition=joins)
                 self._add(update, others if joins else [*others, name])
 
-    def plan_orderers(self, made: NamesByChannel) -> None:
+    def plan_orderers(self, made: NamesByChannel, participants: NamesByChannel) -> None:
         """Plan the updates that add and remove orderers, one consenter at a time as Raft requires.
 
-        Only organizations that are already in the channel's Orderer group can add orderers. Nothing is planned for
-        Fabric 2.2, where the system channel would have to be updated as well.
+        Nothing is planned for Fabric 2.2, where the system channel would have to be updated as well.
         """
         if has_system_channel(self._network):
             return
         for channel in channels(self._network):
-            if channel.name not in made:
-                continue
-            for name, joins in self._list_orderer_changes(channel.name, made):
-                owner, _, orderer = name.partition("/")
-                group = list_ordering_organizations(channel.name, made, self.updates)
-                others = [other for other in group if other != owner]
-                # the owner signs first: it has the orderer's certificate, must sign for its addresses, and never
-                # submits its own removal
-                self._add(Update(channel.name, 0, owner, joins, (), orderer), [owner, *others])
+            if channel.name in made:
+                members = members_of_channel(channel.name, participants, self.updates)
+                self._plan_channel_orderers(channel.name, made, members)
 
-    def _list_orderer_changes(self, channel: str, made: NamesByChannel) -> list[tuple[str, bool]]:
+    def _plan_channel_orderers(self, channel: str, made: NamesByChannel, members: Collection[str]) -> None:
+        """Plan the admissions, the additions, the withdrawal of endpoints and the removals, in this order.
+
+        The peers restart before the removals, because they never retry after a removed orderer has rejected a request.
+        """
         present = consenters_of_channel(channel, made, self.updates)
-        owners = {owner_of(name) for name in present}
-        for update in self.updates:
-            if update.channel == channel and update.orderer and update.state == "unknown":
-                owners.add(update.organization)
-        wanted = [name for name in list_orderers(self._network) if owner_of(name) in owners]
-        changes = [(name, True) for name in wanted if name not in present or self._is_missing(channel, name)]
-        changes += [(name, False) for name in present if name not in wanted and owner_of(name) in self._remaining]
+        wanted = list_orderers(self._network)
+        added = [name for name in wanted if name not in present or self._is_missing(channel, name)]
+        removed = [name for name in present if name not in wanted and owner_of(name) in self._remaining]
         # a departing organization's Jobs use its first orderer, so that orderer is removed last
-        return changes + [(name, False) for name in reversed(present) if owner_of(name) not in self._remaining]
+        departing = [name for name in reversed(present) if owner_of(name) not in self._remaining]
+        if self._has_one_operator:
+            removed += [name for name in departing if owner_of(name) in self._leaving]
+            # a lost orderer would raise the quorum of every addition
+            self._remove_consenters(channel, [name for name in departing if name not in removed], made, is_abrupt=True)
+            self._add_consenters(channel, added, made, members)
+        else:
+            self._add_consenters(channel, added, made, members)
+            self._remove_consenters(channel, departing, made, is_abrupt=True)
+        self._plan_endpoints(channel, removed, made)
+        self._remove_consenters(channel, removed, made, is_abrupt=False)
+        self._remove_empty_groups(channel, made)
+
+    def _list_voters(self, channel: str, made: NamesByChannel, *, without: str) -> list[str]:
+        return [name for name in list_ordering_organizations(channel, made, self.updates) if name != without]
+
+    def _add_consenters(
+        self, channel: str, names: Sequence[str], made: NamesByChannel, members: Collection[str]
+    ) -> None:
+        if names:
+            reason = f"an orderer only joins channel {channel} while all of its other orderers are active"
+            self._require(map(owner_of, list_orderers(self._network)), reason)
+        removed_by_hand = self._manual_changes.get(name_list(channel, "Orderer"), ManualChanges()).removed
+        for owner in dict.fromkeys(map(owner_of, names)):
+            if owner not in list_ordering_organizations(channel, made, self.updates) or owner in removed_by_hand:
+                # a member's definition is copied from the channel
+                update = Update(channel, 0, owner, True, (), group=True, shares_definition=owner not in members)
+                self._add(update, self._list_voters(channel, made, without=owner))
+        for name in names:
+            owner, _, orderer = name.partition("/")
+            # the owner signs first: it has the orderer's certificate, and must sign for its addresses
+            update = Update(channel, 0, owner, True, (), orderer, restarts_peers=True)
+            self._add(update, [owner, *self._list_voters(channel, made, without=owner)])
+
+    def _plan_endpoints(self, channel: str, removed: Collection[str], made: NamesByChannel) -> None:
+        """Withdraw the endpoints of the `removed` orderers, and restore those that an interrupted run has withdrawn."""
+        group = list_ordering_organizations(channel, made, self.updates)
+        if removed and not self._choose_signers(Update(channel, 0, "", False, (), group=True), group, ()).is_enough:
+            return  # the orderers remain consenters
+        wanted = list_orderers(self._network)
+        staying = [name for name in consenters_of_channel(channel, made, self.updates) if name in wanted]
+        for owner in dict.fromkeys(map(owner_of, (*removed, *staying))):
+            names = tuple(name.partition("/")[2] for name in staying if owner_of(name) == owner)
+            if set(names) != list_endpoints(channel, owner, made, self.updates):
+                self._require([owner], f"only it can change the endpoints of its orderers in channel {channel}")
+                self._record(Update(channel, 0, owner, False, (owner,), endpoints=names, restarts_peers=True))
+
+    def _remove_consenters(self, channel: str, names: Iterable[str], made: NamesByChannel, *, is_abrupt: bool) -> None:
+        """Plan the removals. `is_abrupt` means that the orderers' owner cannot withdraw their endpoints first."""
+        for name in names:
+            owner, _, orderer = name.partition("/")
+            # the owner signs first, so that it never submits its own removal
+            update = Update(channel, 0, owner, False, (), orderer, restarts_peers=is_abrupt)
+            self._add(update, [owner, *self._list_voters(channel, made, without=owner)])
+
+    def _remove_empty_groups(self, channel: str, made: NamesByChannel) -> None:
+        """Undo the admission of each organization that never got its consenter, and no longer wants one."""
+        orderers = (*consenters_of_channel(channel, made, self.updates), *list_orderers(self._network))
+        for name in reversed(list_ordering_organizations(channel, made, self.updates)):
+            if name not in map(owner_of, orderers):
+                # it may not have been admitted, and then cannot read the channel, so the others go first
+                update = Update(channel, 0, name, False, (), group=True)
+                self._add(update, [*self._list_voters(channel, made, without=name), name])
 
     def _is_missing(self, channel: str, name: str) -> bool:
         """Return whether a member or consenter was removed manually, and no unfinished update adds it already."""
         organization, _, orderer = name.partition("/")
+        subject = Update(channel, 0, organization, True, (), orderer).subject
         open_subjects = {update.subject for update in self.updates if update.state != "done"}
-        return (channel, name) in self._missing and (channel, organization, orderer) not in open_subjects
+        return (channel, name) in self._missing and subject not in open_subjects
 
-    def _choose_signers(self, voters: Sequence[str]) -> tuple[str, ...]:
-        """Return a majority of the voters, or all who can sign if there are too few."""
-        needed = count_majority(len(voters))
-        signers = [name for name in voters if name in self._remaining]
+    def _choose_signers(self, update: Update, voters: Sequence[str], absent: Collection[str]) -> _Signers:
+        """Return those of the voters who sign: enough to meet the group's policy, or else all who can."""
+        group = name_list(update.channel, "Application" if update.kind == "member" else "Orderer")
+        changes = self._manual_changes.get(group, ManualChanges())
+        is_readmitted = update.joins and update.kind == "consenter"
+        removed = [name for name in changes.removed if not (is_readmitted and name == update.organization)]
+        ids = {name: find_msp_id(self._msp_ids, name) for name in voters if name not in removed}
+        added = [msp for msp in changes.added if msp not in ids.values()]
+        staying = [name for name in ids if name in self._remaining and name not in absent]
+        available = [name for name in ids if name in staying or name in self._leaving]
+        if changes.policy:
+            signer_ids = [ids[name] for name in available]
+            is_met = is_channel_policy_met(changes.policy, signer_ids, [*ids.values(), *added], as_admins=True)
+            is_met = is_met or (bool(available) and is_custom_rule(changes.policy))  # the orderers decide
+            return _Signers(tuple(available), (*ids, *added), is_met, changes.policy)
+        needed = count_majority(len(ids) + len(added))
         # other operators don't plan Jobs for an organization that is missing from their preset
-        if len(signers) < needed and all(self._remaining[name].managed for name in signers):
-            signers = [name for name in voters if name in self._remaining or name in self._leaving]
-        return tuple(signers[:needed])
+        needs_leaving = len(staying) < needed and all(self._remaining[name].managed for name in staying)
+        signers = available if needs_leaving else staying
+        # each signer of a new orderer proves that it can reach it; across operators, that would take more bundles
+        is_unanimous = update.joins and update.kind != "member" and self._has_one_operator
+        return _Signers(tuple(signers if is_unanimous else signers[:needed]), (*ids, *added), len(signers) >= needed)
 
     def _add(self, update: Update, voters: Sequence[str]) -> None:
         """Choose the signers of an update and add it to the plan.
@@ -311,25 +455,28 @@ class UpdatePlanner:
         An update that adds a member or orderer is attempted even without a majority, because the recorded membership
         may be out of date.
         """
-        group = name_list(update.channel, "Orderer" if update.orderer else "Application")
-        changes = self._manual_changes.get(group, ManualChanges())
-        ids = {name: find_msp_id(self._msp_ids, name) for name in voters if name not in changes.removed}
-        added = [msp for msp in changes.added if msp not in ids.values()]
-        voters = [*ids, *added]
-        if changes.policy:
-            signers = tuple(name for name in ids if name in self._remaining or name in self._leaving)
-            signer_ids = [ids[name] for name in signers]
-            is_signed = is_channel_policy_met(changes.policy, signer_ids, [*ids.values(), *added], as_admins=True)
-            is_signed = is_signed or (bool(signers) and is_custom_rule(changes.policy))  # the orderers decide
-        else:
-            signers = self._choose_signers(voters)
-            is_signed = len(signers) >= count_majority(len(voters))
-        update = replace(update, signers=signers)
-        is_removed_already = bool(update.partner and signers) and update.organization in changes.removed
-        if not (is_signed or is_removed_already):
-            self.unsigned.append(UnsignedUpdate(update, tuple(voters), changes.policy))
+        signers = self._choose_signers(update, voters, self._absent)
+        if not signers.is_enough and (with_absent := self._choose_signers(update, voters, ())).is_enough:
+            signers = with_absent
+            self._require(signers.names, signers.describe_need(update.channel))
+        update = replace(update, signers=signers.names)
+        removed = self._manual_changes.get(name_list(update.channel, "Application"), ManualChanges()).removed
+        is_removed_already = bool(update.partner and update.signers) and update.organization in removed
+        if not (signers.is_enough or is_removed_already):
+            self.unsigned.append(UnsignedUpdate(update, signers.voters, signers.policy))
             if not update.joins or not update.signers:
                 return
+        self._record(update)
+
+    def choose_batch_signers(self, channel: str) -> tuple[str, ...]:
+        """Return a majority of the preset's ordering organizations, if possible of those that are present."""
+        owners = tuple(dict.fromkeys(map(owner_of, list_orderers(self._network))))
+        present_first = sorted(owners, key=lambda name: name in self._absent)
+        signers = _Signers(tuple(present_first[: count_majority(len(owners))]), owners, is_enough=True)
+        self._require(signers.names, signers.describe_need(channel))
+        return signers.names
+
+    def _record(self, update: Update) -> None:
         earlier = next((other for other in self.updates if other.subject == update.subject), None)
         update = replace(update, number=self._choose_number(update), replaces=earlier)
         if earlier is not None:

@@ -13,6 +13,7 @@ from __future__ import annotations
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.fabric.channel_update_scripts import make_script, read_store_script
 from bevel_tui.platforms.fabric.chart_facts import FabricChart, list_admin_msp_items
+from bevel_tui.platforms.fabric.orderer_roots import ROOT_KEY, ROOTS, build_root_volume
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import describe_pods, init_container, job_container
 from bevel_tui.records.steps import ReleaseStep
@@ -22,6 +23,8 @@ VERSION = "1.0.0"
 #: the ConfigMap key that holds an update, and the value it has when there is nothing left to do
 UPDATE_KEY = "update_base64"
 NOTHING = "none"
+#: A deployment gives up after three attempts. A Job that kept trying could change the orderers during the rollback.
+_ORDERING_BACKOFF = 3
 
 behaviours = {
     CHART: describe_pods(
@@ -38,11 +41,18 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     release = chart.release
     namespace = chart.namespace
     inputs = _list_inputs(chart)
+    roots = chart.value("update.roots", ())
+    subject = _find_subject(chart)
     mounts = {"admin-msp": "/crypto/msp", "orderer-ca": "/orderer/tls", "package-manager": "/scripts", "work": "/work"}
     mounts |= {volume["name"]: f"/{volume['name']}" for volume in inputs}
+    mounts |= {f"root-{name}": f"{ROOTS}/{name}" for name in roots}
+    orderer_ca = manifest_builders.from_config_map("orderer-ca", chart.text("peer.ordererCa"), "cacert")
+    if roots:  # the organization's own orderers may not be enrolled yet
+        orderer_ca["configMap"]["optional"] = True
     volumes = [
         {"name": "admin-msp", "secret": {"secretName": "admin-msp", "items": list_admin_msp_items()}},
-        manifest_builders.from_config_map("orderer-ca", chart.text("peer.ordererCa"), "cacert"),
+        orderer_ca,
+        *map(build_root_volume, roots),
         shared_charts.packages_volume(),
         manifest_builders.empty("work"),
         *inputs,
@@ -50,8 +60,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     makes = chart.on("update.makes")
     submits = chart.on("update.submits")
     joins = chart.on("update.joins")
-    script = make_script(makes=makes, submits=submits, joins=joins, subject=_find_subject(chart)).splitlines()
-    env = _list_variables(chart)
+    script = make_script(makes=makes, submits=submits, joins=joins, subject=subject).splitlines()
+    env = {**_list_variables(chart), **_list_ordering_variables(chart), "CHANGE": subject}
     update = manifest_builders.container("channel-update", chart.tools_image, script=script, env=env, mounts=mounts)
     keep = manifest_builders.container(
         "keep",
@@ -62,7 +72,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     )
     labels = chart.build_labels(release, "fabric-channel-update-job", CHART)
     template = chart.build_pod(labels, keep, init=[update], volumes=volumes)
-    objects = [chart.build_job(release, template)]
+    backoff = _ORDERING_BACKOFF if subject in ("admission", "orderer", "endpoints", "group") else 6
+    objects = [manifest_builders.job(release, namespace, template, backoff=backoff)]
     if chart.text("update.partner"):
         name = chart.text("update.definition")
         objects.insert(0, manifest_builders.config_map(name, namespace, {name: chart.text("update.partner")}))
@@ -78,6 +89,10 @@ def _find_subject(chart: FabricChart) -> str:
         return "batch"
     if chart.text("update.addresses"):
         return "addresses"
+    if chart.on("update.admission"):
+        return "admission"
+    if chart.on("update.endpoints"):
+        return "endpoints"
     if chart.text("update.orderer"):
         return "orderer"
     return "group" if chart.text("update.leaver") else "member"
@@ -92,7 +107,9 @@ def _list_inputs(chart: FabricChart) -> list[MutableObject]:
     if not chart.on("update.makes"):
         volumes.append(manifest_builders.from_config_map("handed", chart.text("update.handed"), UPDATE_KEY))
     elif chart.text("update.certificate"):
-        source = {"secretName": chart.text("update.certificate"), "items": [{"key": "servercrt", "path": "servercrt"}]}
+        # the orderer's admin port, which reports its height, asks for a client certificate
+        items = [{"key": key, "path": key} for key in ("servercrt", "serverkey", "cacrt")]
+        source = {"secretName": chart.text("update.certificate"), "items": items}
         volumes.append({"name": "certificate", "secret": source})
     definition = chart.text("update.definition")
     if definition:
@@ -113,6 +130,7 @@ def _list_variables(chart: FabricChart) -> dict[str, str]:
         **({"ORDERER_NAME": leaver} if leaver else {}),
         **({"BATCH": batch} if batch else {}),
         "ORDERER_URL": chart.text("peer.ordererAddress"),
+        "ORDERERS": " ".join(chart.value("peer.otherOrderers", ())),
         "ORDERER_CA": "/orderer/tls/cacert",
         "CORE_PEER_ADDRESS": chart.text("peer.address"),
         "CORE_PEER_LOCALMSPID": chart.text("peer.localMspId"),
@@ -126,3 +144,19 @@ def _list_variables(chart: FabricChart) -> dict[str, str]:
         host, _, port = chart.text("update.anchor").partition(":")
         variables |= {"DEFINITION": chart.text("update.definition"), "ANCHOR_HOST": host, "ANCHOR_PORT": port}
     return variables
+
+
+def _list_ordering_variables(chart: FabricChart) -> dict[str, str]:
+    """Return the variables that only changes to the Orderer group need."""
+    newcomer = chart.text("update.newcomer")
+    variables = {
+        "ORDERER_ADDRESSES": " ".join(chart.value("update.orderers", ())),
+        "ORDERER_ADMIN": chart.text("update.admin"),
+        "LEAVING": " ".join(chart.value("update.leaving", ())),
+        "DEFINITION_ROOT": newcomer and f"{ROOTS}/{newcomer}/{ROOT_KEY}",
+        "IS_LAST": "true" if chart.on("update.last") else "",
+        "IS_OPTIONAL": "true" if chart.on("update.optional") else "",
+        "OWNER_SIGNS": "true" if chart.on("update.ownerSigns") else "",
+        "NAMESPACE": chart.namespace,
+    }
+    return {name: value for name, value in variables.items() if value}

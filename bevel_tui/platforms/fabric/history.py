@@ -14,6 +14,7 @@ from typing import Any
 
 from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
+from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.fabric.channel_members import (
     ManualChanges,
     NamesByChannel,
@@ -27,7 +28,7 @@ from bevel_tui.platforms.fabric.channel_members import (
     owner_of,
     withdraw_update,
 )
-from bevel_tui.platforms.fabric.configuration.outside_changes import OutsideChanges, find_outside_changes
+from bevel_tui.platforms.fabric.configuration.outside_changes import BATCH, OutsideChanges, find_outside_changes
 from bevel_tui.platforms.fabric.definitions import committed
 from bevel_tui.platforms.fabric.definitions.committed import Definitions, State
 from bevel_tui.platforms.fabric.definitions.policies import DEFAULT_POLICIES
@@ -40,6 +41,7 @@ from bevel_tui.platforms.fabric.names import (
     list_partners,
     releases_by_role,
 )
+from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.network import Network, Organization
 
 Releases = Mapping[str, Installed]
@@ -68,6 +70,8 @@ class ChannelHistory:
     msp_ids: Mapping[str, str] = field(default_factory=dict)
     #: the settings that deployments have restored; see `OutsideChanges.restored`
     restored: Mapping[str, int] = field(default_factory=dict)
+    #: the signers of each channel's batch settings, if they were chosen while an organization was absent
+    batch_signers: NamesByChannel = field(default_factory=dict)
 
     def list_members(self, channel: str) -> tuple[str, ...]:
         """Return the organizations in a channel's configuration."""
@@ -76,6 +80,10 @@ class ChannelHistory:
     def list_consenters(self, channel: str) -> tuple[str, ...]:
         """Return the orderers in a channel's configuration, as ``organization/release``."""
         return consenters_of_channel(channel, self.consenters, self.updates)
+
+    def list_ordering_organizations(self, channel: str) -> tuple[str, ...]:
+        """Return the organizations in a channel's Orderer group."""
+        return list_ordering_organizations(channel, self.consenters, self.updates)
 
     def has_changed_consenters(self, channel: str) -> bool:
         """Return whether a channel's consenters may differ from those in its block 0, now or at any earlier time.
@@ -145,10 +153,11 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
         manual_changes=find_manual_changes(recorded_state, network),
         msp_ids=msp_ids,
         missing=outside_changes.missing,
+        absent=recorded_state.absent,
     )
     planner.plan_partner_removals(facts.participants)
     planner.plan_members(facts.participants)
-    planner.plan_orderers(facts.consenters)
+    planner.plan_orderers(facts.consenters, facts.participants)
     planner.plan_partner_admissions({**wanted, **facts.participants})
     used_numbers = dict(facts.used_numbers)
     for update in planner.withdrawn:
@@ -163,8 +172,38 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
         used_numbers,
         msp_ids=msp_ids,
         restored={**facts.restored, **outside_changes.restored},
+        batch_signers=_plan_batch_signers(recorded_state, network, planner, outside_changes),
     )
     return ledger, planner
+
+
+def _plan_batch_signers(
+    recorded_state: PermanentFacts, network: Network, planner: UpdatePlanner, outside_changes: OutsideChanges
+) -> NamesByChannel:
+    """Choose the signers of new batch settings among those present, and keep them when the others return."""
+    recorded = get_channel_history(recorded_state).batch_signers
+    deployed = {channel.name: channel.batch for channel in channels(recorded_state.deployed)}
+    applied = {channel.name: channel.batch for channel in channels(recorded_state.applied)}
+    owners = set(map(owner_of, list_orderers(network)))
+    signers = {}
+    for channel in channels(network):
+        name = channel.name
+        if channel.batch is None or channel.batch == Batch():
+            continue
+        is_new = channel.batch != deployed.get(name) or f"{name}/{BATCH}" in outside_changes.restored
+        kept = recorded.get(name, ()) if channel.batch == applied.get(name) else ()
+        is_kept = owners >= set(kept) and len(kept) >= count_majority(len(owners))
+        if is_new and owners & recorded_state.absent:
+            signers[name] = planner.choose_batch_signers(name)
+        elif is_kept:
+            signers[name] = kept
+    return signers
+
+
+def describe_own_rules(recorded_state: PermanentFacts) -> str:
+    """Describe what the nodes need in addition to the preset and the genesis, or return "" if they need nothing else."""
+    ledger = get_channel_history(recorded_state)
+    return "changes to the channels' orderers" if any(map(ledger.has_changed_consenters, ledger.consenters)) else ""
 
 
 def list_established_channels(recorded_state: PermanentFacts) -> set[str]:
@@ -234,9 +273,8 @@ def _list_groups(facts: ChannelHistory) -> Iterator[tuple[str, tuple[str, ...], 
     for channel in facts.participants:
         open_updates = (update for update in facts.updates if update.channel == channel and update.state != "done")
         unsettled = {update.organization for update in open_updates}
-        ordering = list_ordering_organizations(channel, facts.consenters, facts.updates)
         yield name_list(channel, "Application"), facts.list_members(channel), unsettled
-        yield name_list(channel, "Orderer"), ordering, unsettled
+        yield name_list(channel, "Orderer"), facts.list_ordering_organizations(channel), unsettled
 
 
 def list_organizations_with_keys(recorded_state: PermanentFacts) -> set[str]:
@@ -400,8 +438,11 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
     Older versions of bevel-tui also read these entries from bundles, except for ``facts.json``.
     """
     sequences = committed.dump_sequences(ledger.definitions)
-    shared = sorted(_list_shared_definitions(ledger.updates))
-    partners = dict(_list_partner_updates(ledger.updates))
+    updates = list(_list_with_replaced(ledger.updates))
+    # older versions would reject these fields in an update's entry
+    shared = sorted(update.release for update in updates if update.shares_definition)
+    restarts = sorted(update.release for update in updates if update.restarts_peers)
+    partners = {update.release: update.partner for update in updates if update.partner}
     facts = {
         "definitions": {place: committed.dump_definition(one) for place, one in ledger.definitions.items()},
         "open_updates": {update.release: _dump_state(update) for update in ledger.updates if update.state != "done"},
@@ -411,6 +452,8 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
         **({"restored": ledger.restored} if ledger.restored else {}),
         **({"shared_definitions": shared} if shared else {}),
         **({"partner_updates": partners} if partners else {}),
+        **({"peer_restarts": restarts} if restarts else {}),
+        **({"batch_signers": ledger.batch_signers} if ledger.batch_signers else {}),
     }
     return {
         "channels.json": _to_json(ledger.participants),
@@ -421,26 +464,18 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
     }
 
 
-def _list_shared_definitions(updates: Iterable[Update]) -> Iterator[str]:
-    """Yield the releases with `Update.shares_definition`. Older versions would reject the field in an update's entry."""
+def _list_with_replaced(updates: Iterable[Update]) -> Iterator[Update]:
     for update in updates:
-        if update.shares_definition:
-            yield update.release
-        yield from _list_shared_definitions(withdraw_update(update))
-
-
-def _list_partner_updates(updates: Iterable[Update]) -> Iterator[tuple[str, str]]:
-    """Yield (release, `Update.partner`) for the updates of external organizations."""
-    for update in updates:
-        if update.partner:
-            yield update.release, update.partner
-        yield from _list_partner_updates(withdraw_update(update))
+        yield update
+        yield from _list_with_replaced(withdraw_update(update))
 
 
 def _dump_update(update: Update) -> dict[str, object]:
-    return {
-        name: getattr(update, name) for name in ("channel", "number", "organization", "joins", "signers", "orderer")
-    }
+    """Return an update's entry. Older versions reject the kinds that they would mistake for a change of members."""
+    names = ["channel", "number", "organization", "joins", "signers", "orderer"]
+    if update.kind in ("group", "endpoints"):
+        names.append(update.kind)
+    return {name: getattr(update, name) for name in names}
 
 
 def _dump_state(update: Update) -> dict[str, object]:
@@ -455,6 +490,8 @@ def _load_update(data: Mapping[str, Any], facts: Mapping[str, Any]) -> Update:
     update = Update(**{**data, "signers": tuple(data["signers"]), "replaces": replaced})
     return replace(
         update,
+        endpoints=None if update.endpoints is None else tuple(update.endpoints),
+        restarts_peers=update.release in facts.get("peer_restarts", ()),
         shares_definition=update.release in facts.get("shared_definitions", ()),
         partner=facts.get("partner_updates", {}).get(update.release, ""),
     )
@@ -487,6 +524,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
         facts["used_numbers"],
         msp_ids=facts.get("msp_ids", {}),
         restored=facts.get("restored", {}),
+        batch_signers={channel: tuple(names) for channel, names in facts.get("batch_signers", {}).items()},
     )
 
 

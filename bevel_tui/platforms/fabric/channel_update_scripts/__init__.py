@@ -6,19 +6,28 @@ signer computes the update from the channel's current configuration, and signs a
 
 from __future__ import annotations
 
+from bevel_tui.platforms import fabric
 from bevel_tui.records.text.shell import read_script
+
+#: the subjects that change the consenters
+_CONSENTER_SUBJECTS = ("orderer", "group")
 
 
 def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "member") -> str:
     """Return the script for one organization's Job.
 
-    The first Job `makes` the update, the last one `submits` it, and the others only sign. `subject` is ``member``,
-    ``orderer``, ``batch``, ``addresses``, ``group`` (for an orderer whose organization is leaving), ``partner`` (for the admission of
-    an external organization), or ``spent`` (see `Update.is_spent`).
+    The first Job `makes` the update, the last one `submits` it, and the others only sign. `subject` is one of:
+
+    - ``member``, ``batch`` or ``addresses``;
+    - ``partner``, which admits an external organization;
+    - ``admission``, which adds an organization without consenters to the Orderer group, or removes it;
+    - ``orderer``, which adds a consenter, and ``group``, which removes one, and with the last one its organization;
+    - ``endpoints``, which withdraws or restores an organization's endpoints;
+    - ``spent`` (see `Update.is_spent`).
     """
     if subject == "spent":
         return read_script(__file__, "spent.sh")
-    if subject in ("batch", "addresses"):
+    if subject in ("batch", "addresses", "endpoints"):
         change = "changes"
     elif joins:
         change = "joins"
@@ -27,9 +36,15 @@ def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "memb
     update = [f"{subject}_{change}", "make_envelope"]
     if not makes:
         update = ["read_envelope", *update, "compare"]
-    checks = ("partner_roots", "member_done") if subject == "partner" else (f"{subject}_done",)
-    parts = ("begin", *checks, *update, "submit" if submits else "sign")
-    return "".join(read_script(__file__, f"{part}.sh") for part in parts)
+    checks = ["partner_roots", "member_done"] if subject == "partner" else [f"{subject}_done"]
+    if subject in (*_CONSENTER_SUBJECTS, "endpoints") or (subject == "admission" and joins):
+        checks.insert(0, "waits")
+        update.append(f"{subject}_ready")
+    update.append("submit" if submits else "sign")
+    if submits and subject in _CONSENTER_SUBJECTS:
+        update.append("settle")
+    parts = (read_script(__file__, f"{part}.sh") for part in ("begin", *checks, *update))
+    return read_script(fabric.__file__, "find_orderer.sh") + "".join(parts)
 
 
 def read_store_script() -> str:

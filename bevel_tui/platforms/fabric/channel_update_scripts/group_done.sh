@@ -1,13 +1,16 @@
 # shellcheck shell=sh
 SUBJECT="${ORDERER_NAME}"
-# The organization's addresses tell which consenters are its own. They stay until its last consenter leaves.
-jq --arg m "${MEMBER}" --arg o "${ORDERER_NAME}." '.channel_group.groups.Orderer
-  | (.groups[$m].values.Endpoints.value.addresses // []) as $addresses
+# The consenter's endpoint may be withdrawn already, so it is found by its name. Only adopted organizations share names.
+jq --arg m "${MEMBER}" --arg o "${ORDERER_NAME}." --arg last "${IS_LAST}" '.channel_group.groups.Orderer
+  | def listed($addresses): "\(.host):\(.port)" as $address | any($addresses[]; . == $address);
+  (.groups[$m].values.Endpoints.value.addresses // []) as $own
+  | [.groups | del(.[$m]) | .[].values.Endpoints.value.addresses[]?] as $others
   | .values.ConsensusType.value.metadata.consenters as $all
-  | ($all | map(select("\(.host):\(.port)" as $address | any($addresses[]; . == $address)))) as $own
-  | ($own | map(select(.host | startswith($o)))) as $leaving
-  | {leaving: $leaving, staying: ($all - $leaving), is_last: ($own == $leaving)}' config.json > change.json
-if jq -e '.leaving == []' change.json > /dev/null; then
+  | ($all | map(select((.host | startswith($o)) and (listed($others) | not)))) as $leaving
+  | {leaving: $leaving, staying: ($all - $leaving),
+    is_last: ($last == "true" and .groups[$m] != null and ($all - $leaving | any(listed($own)) | not))}' \
+  config.json > change.json
+if jq -e '.leaving == [] and (.is_last | not)' change.json > /dev/null; then
   echo "Nothing to do: the configuration of ${CHANNEL_NAME} says so of ${SUBJECT} already."
   echo none > update.base64
   exit 0

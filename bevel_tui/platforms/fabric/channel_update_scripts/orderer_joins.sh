@@ -9,5 +9,7 @@ else
 fi > certificate.base64
 jq --arg m "${MEMBER}" --arg h "${ORDERER_HOST}" --argjson p "${ORDERER_PORT}" \
   --arg c "$(cat certificate.base64)" '.channel_group.groups.Orderer
-  |= (.values.ConsensusType.value.metadata.consenters += [{client_tls_cert: $c, host: $h, port: $p, server_tls_cert: $c}]
-  | .groups[$m].values.Endpoints.value.addresses += ["\($h):\($p)"])' config.json > wanted.json
+  |= (.values.ConsensusType.value.metadata.consenters |= if any(.host == $h and .port == $p) then .
+    else . + [{client_tls_cert: $c, host: $h, port: $p, server_tls_cert: $c}] end
+  | .groups[$m].values.Endpoints.value.addresses |= (. // []) - ["\($h):\($p)"] + ["\($h):\($p)"])' \
+  config.json > wanted.json

@@ -15,6 +15,7 @@ from bevel_tui.platforms.fabric.chart_facts import (
     prepend_peer_wait,
 )
 from bevel_tui.platforms.fabric.names import find_msp_id
+from bevel_tui.platforms.fabric.orderer_roots import ALL_ROOTS, GENESIS_ROOTS, ROOTS, build_root_volume
 from bevel_tui.platforms.fabric.patch_names import EVERY_ORDERER, FOREIGN_ORDERERS, LATEST_JOIN_BLOCK, ONE_JOIN_JOB
 from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE, read_join_script
 from bevel_tui.records.objects import JsonView, MutableObject
@@ -29,9 +30,10 @@ _GET_ADMIN = "getAdminMspSecret admin-msp"
 def osnadmin(chart: FabricChart) -> list[MutableObject]:
     release = chart.release
     orderers = chart.value("orderers", ())
+    roots = chart.value("addedRoots", ())
     variables = {"ADD_ORDERER": chart.text("orderer.addOrderer", "false")}
     if LATEST_JOIN_BLOCK in chart.patches:
-        script = read_join_script().splitlines()
+        script = read_join_script().replace(GENESIS_ROOTS, ALL_ROOTS if roots else GENESIS_ROOTS).splitlines()
         variables["ORDERERS"] = "".join(f"{orderer['name']}={orderer['adminAddress']} " for orderer in orderers)
         variables["CONSENTERS"] = " ".join(chart.value("consenters", ()))
         variables["CORE_PEER_LOCALMSPID"] = chart.text("orderer.localMspId")
@@ -51,11 +53,12 @@ def osnadmin(chart: FabricChart) -> list[MutableObject]:
         script=script,
         env=variables,
         env_from=f"{release}-osnadmin-config",
-        mounts={"certificates": CRYPTO, "genesis": folder},
+        mounts={"certificates": CRYPTO, "genesis": folder, **{f"root-{name}": f"{ROOTS}/{name}" for name in roots}},
     )
     part_of = full_name("fabric-osnadmin-channel-create", release)
     labels = chart.build_labels(f"osn-createchannel-{release}", "fabric-osnadmin-channel-create-job", part_of)
     volumes = [build_block_volume("genesis", f"{release}-genesis"), *chart.list_certificate_volumes()]
+    volumes += map(build_root_volume, roots)
     template = chart.build_pod(labels, creation, init=[chart.build_certificates_init(*init_script)], volumes=volumes)
     settings = {"CHANNEL_NAME": release, "ADMIN_TLS_CERTS": CRYPTO, "GENESIS_FILE": folder}
     return [

@@ -7,6 +7,7 @@ import textwrap
 
 from bevel_tui.platforms.fabric import patch_names, patched_scripts
 from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, PEER_WAIT_LINE
+from bevel_tui.platforms.fabric.orderer_roots import ALL_ROOTS, GENESIS_ROOTS, ROOT_PREFIX, ROOTS
 from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates, templates
 from bevel_tui.records.patches import define_patch
 
@@ -91,6 +92,39 @@ def latest_join_block(tree: Tree) -> Tree:
         r"^( +- name: ADD_ORDERER\n.*\n)( +command: .*\n +args:\n +- \|-\n)(?s:.*?)^( +workingDir: )",
         rf"\1{_JOIN_VARIABLES}\2{script}\n\3",
         what="the channel creation script",
+    )
+
+
+@define_patch(patch_names.ADDED_ROOTS, "fabric-osnadmin-channel-create", after=(patch_names.LATEST_JOIN_BLOCK,))
+def trust_added_roots(tree: Tree) -> Tree:
+    """Let the channel creation Job ask the orderers of organizations that were admitted after block 0.
+
+    [fabric-osnadmin-channel-create/templates/osn_create_channel.yaml]
+    """
+    each = r"\1{{- range .Values.addedRoots }}\n\1- name: root-{{ . }}\n\1  %s\n\1{{- end }}\n\g<0>"
+    volumes = each % f"configMap:\\n\\1    name: {ROOT_PREFIX}{{{{ . }}}}\\n\\1    optional: true"
+    mounts = each % f"mountPath: {ROOTS}/{{{{ . }}}}"
+    return replace_all(
+        tree,
+        ("the trusted roots", re.escape(GENESIS_ROOTS), ALL_ROOTS, 1),
+        ("the certificates' volume", r"^( +)- name: certificates\n +emptyDir:", volumes, 1),
+        ("the certificates' mount", r"^( +)- name: certificates\n +mountPath: /opt/", mounts, 1),
+    )
+
+
+@define_patch(patch_names.ORDERER_CA_BY_ADDRESS, "fabric-channel-join", "fabric-peernode")
+def choose_orderer_ca_by_address(tree: Tree) -> Tree:
+    """Mount the CA of the orderer that the join Job or the CLI connects to.
+
+    The unpatched charts mount the organization's own as soon as it has enrolled an orderer.
+    [fabric-channel-join/templates/_helpers.tpl, fabric-cli/templates/_helpers.tpl]
+    """
+    address = ".Values.peer.ordererAddress" if "templates/join_channel.yaml" in tree else ".Values.ordererAddress"
+    return replace_in_templates(
+        tree,
+        r'lookup "v1" "ConfigMap" \.Release\.Namespace "orderer-tls-cacert"',
+        f'regexMatch (printf "^[^.]+[.]%s[.:]" .Release.Namespace) {address}',
+        what="the lookup of the orderers' CA",
     )
 
 

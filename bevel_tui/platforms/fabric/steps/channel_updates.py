@@ -6,7 +6,7 @@ next. The new peers join afterwards. `channel_members` chooses the signers.
 
 An external organization's definition comes from the preset instead, so each signer's release contains it.
 
-New orderers join as followers and are then made consenters, one update at a time. An organization that leaves the
+New orderers join as followers and are then made consenters, one update at a time (see `ordering_changes`). An organization that leaves the
 network signs with a final Job, which is removed along with its namespace.
 
 New channels also get their batch settings through an update, so that new and running channels use the same mechanism.
@@ -29,10 +29,12 @@ from bevel_tui.platforms.fabric import channel_update_chart
 from bevel_tui.platforms.fabric.channel_members import Update
 from bevel_tui.platforms.fabric.configuration.outside_changes import BATCH
 from bevel_tui.platforms.fabric.configuration.preset_differences import list_preset_addresses
-from bevel_tui.platforms.fabric.history import get_channel_history
+from bevel_tui.platforms.fabric.history import ChannelHistory, get_channel_history
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_custom_msp_ids, list_partners
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers
+from bevel_tui.platforms.fabric.steps.orderer_joins import hand_over_root
+from bevel_tui.platforms.fabric.steps.ordering_changes import list_admitted_owners, list_gated_joins
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id, revise_step
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
@@ -40,6 +42,8 @@ from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseSte
 #: the release that generates a new organization's definition
 DEFINITION = "definition"
 CREATION_CHARTS = ("fabric-osnadmin-channel-create", "fabric-channel-create")
+#: how long a new orderer may take for the blocks after the latest configuration block; its Job fails sooner if it stalls
+_DOWNLOAD_SECONDS = 6 * 3600
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,13 +65,15 @@ class AddressUpdate(Update):
 class Signatures(FabricView):
     """Plans the Jobs that create, sign and submit a channel update."""
 
+    history: ChannelHistory
+
     def organization(self, name: str) -> Organization | None:
         """Return the organization with this name, or None if it is no longer in the network."""
         return next((o for o in self.network.organizations if o.name == name), None)
 
     def find_member(self, update: Update) -> str:
-        """Return the MSP ID of the organization that the update affects."""
-        return find_msp_id(list_custom_msp_ids(self.network), update.organization)
+        """Return the MSP ID of the affected organization, falling back to the record if it has left the network."""
+        return find_msp_id({**self.history.msp_ids, **list_custom_msp_ids(self.network)}, update.organization)
 
     def signers(self, update: Update) -> tuple[Organization, ...]:
         """Return the update's signers that are still in the network."""
@@ -104,20 +110,37 @@ class Signatures(FabricView):
                 "submits": index == len(signers) - 1,
                 **self._describe_change(update, is_leaving=is_leaving),
             }
+            if self._has_left_ordering(update, signer):
+                values["spent"] = True
             needs = [*earlier_ids, *self._list_own_needs(update, signer, makes=index == 0)]
             if index > 0:
                 steps.append(self._hand_over_update(update, signers[index - 1], signer, steps[-1].id))
                 needs.append(steps[-1].id)
                 values["handed"] = f"{update.release}-handed"
             if update.joins and definition is not None and newcomer is not None:
-                values["anchor"] = self.address(newcomer, self.of_role(newcomer, "peer")[0].name, 7051)
+                if update.group:
+                    values["newcomer"] = newcomer.name
+                else:
+                    values["anchor"] = self.address(newcomer, self.of_role(newcomer, "peer")[0].name, 7051)
                 if index == 0 or update.shares_definition:
                     handoff = self._hand_over_definition(definition, newcomer, signer)
                     steps.append(handoff)
                     needs.append(handoff.id)
                     values["definition"] = handoff.source.name
+            sources = [self.founder] if self._is_later_owner(signer) else []
+            sources += [newcomer] if newcomer is not None and "newcomer" in values else []
+            if sources:
+                values["roots"] = [source.name for source in sources]
+                roots = [hand_over_root(self, source, signer) for source in sources]
+                steps += roots
+                needs += (root.id for root in roots)
             steps.append(self._plan_signing_step(update, signer, values, needs))
         return steps
+
+    def _is_later_owner(self, signer: Organization) -> bool:
+        """Return whether a signer's own orderers may not be consenters yet, so that its Jobs also try the founder's."""
+        is_admitted = signer.name in list_admitted_owners(self.history) and signer.name != self.founder.name
+        return is_admitted and bool(self.of_role(signer, "orderer"))
 
     def _has_newcomer(self, update: Update) -> bool:
         """Return whether the joining organization or orderer is still in the network.
@@ -128,7 +151,16 @@ class Signatures(FabricView):
         owner = self.organization(update.organization)
         if owner is None:
             return False
-        return not update.orderer or any(release.name == update.orderer for release in self.of_role(owner, "orderer"))
+        orderers = [release.name for release in self.of_role(owner, "orderer")]
+        if update.group:
+            return bool(orderers)
+        return not update.orderer or update.orderer in orderers
+
+    def _has_left_ordering(self, update: Update, signer: Organization) -> bool:
+        """Return whether the signer of a finished change to the Orderer group may no longer read the channel."""
+        if update.kind == "member" or update.is_awaited:
+            return False
+        return signer.name not in self.history.list_ordering_organizations(update.channel)
 
     def _list_own_needs(self, update: Update, signer: Organization, *, makes: bool) -> list[str]:
         """Return the IDs of the signer's own steps that its Job must wait for."""
@@ -148,15 +180,36 @@ class Signatures(FabricView):
             return {"batch": _format_batch(update.batch)}
         if isinstance(update, AddressUpdate):
             return _format_addresses(update)
-        if update.orderer and is_leaving:
-            return {"leaver": update.orderer}
+        if update.kind == "consenter" and not update.joins:
+            is_last = self._is_last_removal(update)
+            return {"leaver": update.orderer, "last": is_last, "ownerSigns": update.organization in update.signers}
         owner = self.organization(update.organization)
+        if update.group:
+            return {"admission": True, "orderers": self._list_addresses(owner) if update.joins else []}
+        if update.kind == "endpoints":
+            # a departing organization may be cut off, which must not prevent its removal
+            addresses = [] if is_leaving else self._list_addresses(owner)
+            return {"endpoints": True, "orderers": addresses, "optional": is_leaving}
         if not update.orderer or owner is None:
             return {}
         return {
             "orderer": self.address(owner, update.orderer, 7050),
-            **({"certificate": f"{update.orderer}-tls"} if update.joins else {}),
+            "certificate": f"{update.orderer}-tls",
+            "leaving": [one.orderer for one in self._list_later(update) if one.orderer and not one.joins],
         }
+
+    def _list_addresses(self, owner: Organization | None) -> list[str]:
+        return [self.address(owner, one.name, 7050) for one in self.of_role(owner, "orderer")] if owner else []
+
+    def _list_later(self, update: Update) -> list[Update]:
+        return [one for one in self.history.updates if one.channel == update.channel and one.number > update.number]
+
+    def _is_last_removal(self, update: Update) -> bool:
+        """Return whether a consenter's removal also takes its organization out of the Orderer group."""
+        owner = update.organization
+        if any(one.organization == owner and (one.orderer or one.group) for one in self._list_later(update)):
+            return False
+        return owner not in self.history.list_ordering_organizations(update.channel)
 
     def _describe_partner(self, update: Update) -> dict[str, object]:
         if not update.joins:
@@ -170,13 +223,20 @@ class Signatures(FabricView):
     ) -> ReleaseStep:
         peer = [*self.of_role(signer, "peer"), *self.of_role(signer, "orderer")][0].name
         namespace = self.namespace(signer)
+        orderers = self.orderer_addresses(signer)
+        if self._is_later_owner(signer):
+            orderers += self.orderer_addresses(self.founder)
+        is_downloading = "certificate" in update_values and update.organization == signer.name
+        if is_downloading:
+            update_values = {**update_values, "admin": f"{update.orderer}.{namespace}:7055"}
         values = {
             "global": self.globals(signer, proxy=False),
             "update": update_values,
             "peer": {
                 "address": self.address(signer, peer, 7051),
                 "localMspId": msp_id(signer),
-                "ordererAddress": self.orderer_address(signer),
+                "ordererAddress": orderers[0],
+                **({"otherOrderers": orderers[1:]} if orderers[1:] else {}),
                 "ordererCa": self.orderer_ca_map(signer, peer),
             },
         }
@@ -190,6 +250,7 @@ class Signatures(FabricView):
             values=shared_chart_values.with_images(self.network, values),
             produces=(Produced(ObjectRef("v1", "ConfigMap", name, namespace), (channel_update_chart.UPDATE_KEY,)),),
             once=True,
+            waits_up_to=_DOWNLOAD_SECONDS if is_downloading else 0,
             about=describe_update(update),
         )
         behaviour = channel_update_chart.behaviours[channel_update_chart.CHART]
@@ -218,18 +279,11 @@ class Updates(Signatures):
 
     recorded_state: PermanentFacts
 
-    def find_member(self, update: Update) -> str:
-        """Return the MSP ID of the affected organization, falling back to the record if it has left the network."""
-        return find_msp_id(
-            {**get_channel_history(self.recorded_state).msp_ids, **list_custom_msp_ids(self.network)},
-            update.organization,
-        )
-
     @property
     def updates(self) -> list[Update]:
         """The recorded updates for the channels that are in the preset."""
         names = {channel.name for channel in channels(self.network)}
-        return [update for update in get_channel_history(self.recorded_state).updates if update.channel in names]
+        return [update for update in self.history.updates if update.channel in names]
 
     def steps(self, planned: Sequence[Step]) -> list[Step]:
         """Return `planned` plus the steps that add and remove members, and minus the steps that new members don't need."""
@@ -240,7 +294,11 @@ class Updates(Signatures):
                 steps_by_id[step.id] = join_after_update(step, joins[step.id])
             elif not (isinstance(step, HandoffStep) and step.target_step in joins):
                 steps_by_id[step.id] = step
-        update_steps, removals = self._plan_updates([step for step in planned if step.id not in joins])
+        late_ids = {*joins, *list_gated_joins(self, self.history)}
+        absent = self.recorded_state.absent
+        update_steps, removals = self._plan_updates(
+            [step for step in planned if step.id not in late_ids and step.organization not in absent]
+        )
         steps_by_id |= {step.id: step for step in update_steps}
         planned_ids = {step.id for step in planned}
         return [
@@ -259,14 +317,15 @@ class Updates(Signatures):
         with_leaving = replace(self, network=self.recorded_state.add_leaving(self.network))
         for update in sorted(self.updates, key=lambda update: (update.channel, update.number)):
             planner = self if update.state == "done" else with_leaving
-            definition = None if update.orderer else definitions.get(update.organization)
+            has_definition = update.kind == "member" or update.shares_definition
+            definition = definitions.get(update.organization) if has_definition else None
             is_leaving = self.organization(update.organization) is None
             steps = planner.update(update, definition, planned, previous.get(update.channel), is_leaving=is_leaving)
             if not steps:
                 continue
             all_steps += steps
             previous[update.channel] = steps[-1].id
-            if update.partner or (not update.joins and (is_leaving or not update.orderer)):
+            if update.partner or update.is_awaited or (not update.joins and (is_leaving or update.kind == "member")):
                 removals[update.channel] = steps[-1].id
         return all_steps, removals
 
@@ -275,11 +334,13 @@ class Updates(Signatures):
         definitions = {}
         for update in self.updates:
             newcomer = self.organization(update.organization)
-            if update.orderer or newcomer is None:
+            if newcomer is None:
                 continue
-            if update.joins or newcomer.name not in get_channel_history(self.recorded_state).participants.get(
-                update.channel, ()
-            ):
+            if update.kind == "member":
+                is_needed = update.joins or newcomer.name not in self.history.participants.get(update.channel, ())
+            else:
+                is_needed = update.shares_definition and self._has_newcomer(update)
+            if is_needed:
                 definitions[newcomer.name] = self.definition(newcomer)
         return definitions
 
@@ -289,7 +350,7 @@ class Updates(Signatures):
         for update in self.updates:
             newcomer = self.organization(update.organization)
             signers = self.signers(update)
-            if not update.joins or update.orderer or newcomer is None or not signers:
+            if not update.joins or update.kind != "member" or newcomer is None or not signers:
                 continue
             for release in self.of_role(newcomer, "join"):
                 if release.channel == update.channel:
@@ -301,7 +362,7 @@ class Updates(Signatures):
 
         It installs Bevel's genesis chart with just that organization and no channels.
         """
-        peers = self.of_role(organization, "peer")
+        node = [*self.of_role(organization, "peer"), *self.of_role(organization, "orderer")][0]
         values = {
             "global": self.globals(organization),
             "organizations": [{"name": organization.name, **self.describe_nodes(organization, "peer")}],
@@ -318,7 +379,7 @@ class Updates(Signatures):
             organization,
             NamedRelease(DEFINITION, "genesis", "fabric-genesis"),
             values,
-            (self.step_id(organization, peers[0].name),),
+            (self.step_id(organization, node.name),),
             produces=(Produced(ref, (name,), keep=True),),
             once=True,
             about=f"it generates the definition that {organization.name} needs to join channels",
@@ -342,7 +403,8 @@ def _wait_for_removals(step: Step, removals: Mapping[str, str]) -> Step:
 
     Both kinds of step need a majority of the remaining members. In addition, an organization that is being added to a
     collection must not receive the private data of the departing ones. `removals` maps each channel to its last step
-    that removes an organization, or admits a partner, which must be a member before a collection can name it.
+    that removes an organization, changes the orderers, or admits a partner, which must be a member before a collection
+    can name it.
     """
     if not isinstance(step, ReleaseStep):
         return step
@@ -384,6 +446,11 @@ def describe_update(update: Update) -> str:
     if isinstance(update, AddressUpdate):
         return f"channel {update.channel} lists {', '.join(update.addresses)} again, signed by {signers}"
     verb = "joins" if update.joins else "leaves"
+    if update.endpoints is not None:
+        names = ", ".join(update.endpoints) or "none"
+        return f"of the orderers of {update.organization}, channel {update.channel} sends clients to {names}"
+    if update.group:
+        return f"{update.organization} {verb} the ordering organizations of {update.channel}, signed by {signers}"
     if update.orderer:
         return f"{update.organization}/{update.orderer} {verb} the orderers of {update.channel}, signed by {signers}"
     return f"{update.organization} {verb} channel {update.channel}, signed by {signers}"
@@ -391,23 +458,17 @@ def describe_update(update: Update) -> str:
 
 def add_update_steps(network: Network, recorded_state: PermanentFacts, planned: Sequence[Step]) -> list[Step]:
     """Return `planned` with the steps for the channels' membership updates added."""
-    return (
-        Updates(network, recorded_state).steps(planned)
-        if get_channel_history(recorded_state).updates
-        else list(planned)
-    )
+    history = get_channel_history(recorded_state)
+    return Updates(network, history, recorded_state).steps(planned) if history.updates else list(planned)
 
 
-def plan_batch_updates(network: Network, planned: Sequence[Step], restored: Mapping[str, int]) -> list[Step]:
-    """Return the steps that apply the channels' batch settings, signed by a majority of the orderer organizations.
-
-    `restored` is that of the `ChannelHistory`.
-    """
-    signatures = Signatures(network)
+def plan_batch_updates(signatures: Signatures, planned: Sequence[Step]) -> list[Step]:
+    """Return the steps that apply the channels' batch settings, signed by a majority of the orderer organizations."""
+    restored = signatures.history.restored
     owners = tuple(organization.name for organization in signatures.orderers)
-    signers = owners[: count_majority(len(owners))]
     steps: list[Step] = []
-    for channel in channels(network):
+    for channel in channels(signatures.network):
+        signers = signatures.history.batch_signers.get(channel.name, owners[: count_majority(len(owners))])
         if channel.batch is None or channel.batch == Batch():
             continue
         number = _derive_number(f"{_format_batch(channel.batch)}{restored.get(f'{channel.name}/{BATCH}', '')}")
@@ -416,8 +477,10 @@ def plan_batch_updates(network: Network, planned: Sequence[Step], restored: Mapp
     return steps
 
 
-def plan_address_updates(network: Network, planned: Sequence[Step], restored: Mapping[str, int]) -> list[Step]:
+def plan_address_updates(signatures: Signatures, planned: Sequence[Step]) -> list[Step]:
     """Return the steps that restore anchor peers and orderer endpoints. Each organization signs for its own."""
+    network = signatures.network
+    restored = signatures.history.restored
     steps: list[Step] = []
     for channel in channels(network) if restored else ():
         for key, (organization, addresses) in list_preset_addresses(network, channel.name).items():
@@ -426,7 +489,7 @@ def plan_address_updates(network: Network, planned: Sequence[Step], restored: Ma
                 name = organization.name
                 number = _derive_number(f"{key}{sequence}")
                 update = AddressUpdate(channel.name, number, name, False, (name,), key=key, addresses=tuple(addresses))
-                steps += Signatures(network).update(update, None, planned, None)
+                steps += signatures.update(update, None, planned, None)
     return steps
 
 

@@ -20,7 +20,8 @@ from bevel_tui.platforms.fabric.channel_members import list_orderers, owner_of
 from bevel_tui.platforms.fabric.history import get_channel_history
 from bevel_tui.platforms.fabric.names import channels, fabric_roles
 from bevel_tui.platforms.fabric.steps import channel_updates, planner
-from bevel_tui.platforms.fabric.steps.orderer_joins import require_latest_block
+from bevel_tui.platforms.fabric.steps.orderer_joins import plan_root_handoffs, require_latest_block
+from bevel_tui.platforms.fabric.steps.ordering_changes import follow_ordering_updates
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, revise_step
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
@@ -31,7 +32,7 @@ _GENESIS_OUTPUT = r"{0}-(genesis|channeltx|[a-z0-9]+-anchortx)"
 
 def steps(network: Network, recorded_state: PermanentFacts, ports: PortMap) -> list[Step]:
     """Return all steps for a network with the given history, except those for the gateways."""
-    planned = list(planner.plan_without_updates(network, get_channel_history(recorded_state), recorded_state.absent))
+    planned = list(planner.plan_without_updates(network, recorded_state))
     genesis = next(step for step in planned if isinstance(step, ReleaseStep) and step.chart == "fabric-genesis")
     founding_channels = {channel.name for channel in channels(recorded_state.founding)}
     later = [channel.name for channel in channels(network) if channel.name not in founding_channels]
@@ -43,7 +44,9 @@ def steps(network: Network, recorded_state: PermanentFacts, ports: PortMap) -> l
     ]
     for name in later:
         changed_steps += _plan_channel_genesis(name, genesis, inputs, network, recorded_state)
-    return _drop_removed_needs(channel_updates.add_update_steps(network, recorded_state, changed_steps), planned)
+    changed_steps += plan_root_handoffs(FabricView(network), get_channel_history(recorded_state))
+    all_steps = _drop_removed_needs(channel_updates.add_update_steps(network, recorded_state, changed_steps), planned)
+    return follow_ordering_updates(network, recorded_state, all_steps)
 
 
 def _adapt_step(

@@ -1,6 +1,6 @@
 """Make the Job that joins orderers to a channel use the channel's latest configuration block (see join_orderers.sh).
 
-Both changes are corrections, so the finished Job of an earlier version does not run again for them. Its release is
+The changes are corrections, so the finished Job of an earlier version does not run again for them. Its release is
 upgraded as soon as an orderer has lost its volume.
 """
 
@@ -8,19 +8,24 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import replace
+from itertools import permutations
 
 from bevel_tui.platforms.fabric.channel_members import owner_of
+from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.history import ChannelHistory
-from bevel_tui.platforms.fabric.patch_names import LATEST_JOIN_BLOCK
+from bevel_tui.platforms.fabric.orderer_roots import ROOT_KEY, ROOT_PREFIX
+from bevel_tui.platforms.fabric.patch_names import ADDED_ROOTS, LATEST_JOIN_BLOCK
+from bevel_tui.platforms.fabric.steps.ordering_changes import list_admitted_owners
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Organization
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.steps import HandoffStep, ReleaseStep
 
 _LATEST_BLOCK = Correction("fabric-join-block", "Orderers join a channel from block 0, which may be out of date.")
 _CHANGED_CONSENTERS = Correction(
     "fabric-changed-consenters", "An orderer that joins from block 0 can start a second ledger."
 )
+_ADDED_ROOTS = Correction("fabric-later-roots", "A joining orderer cannot ask the organizations that came later.")
 
 
 def prefer_latest_block(step: ReleaseStep, organization: Organization) -> ReleaseStep:
@@ -47,7 +52,30 @@ def require_latest_block(step: ReleaseStep, view: FabricView, history: ChannelHi
         for orderer in sorted(orderers):
             if owner_of(orderer) == organization.name:
                 addresses.append(view.address(organization, orderer.partition("/")[2], 7050))
-    return _correct(step, _CHANGED_CONSENTERS, {"consenters": addresses})
+    step = _correct(step, _CHANGED_CONSENTERS, {"consenters": addresses})
+    pairs = [(source, target) for source, target in _pair_for_roots(view, history) if target.name == step.organization]
+    if not pairs:
+        return step
+    step = replace(step, needs=(*step.needs, *(hand_over_root(view, *pair).id for pair in pairs)))
+    return _correct(step, _ADDED_ROOTS, {"addedRoots": [source.name for source, _ in pairs]}, ADDED_ROOTS)
+
+
+def _pair_for_roots(view: FabricView, history: ChannelHistory) -> list[tuple[Organization, Organization]]:
+    """Return each ordering organization with each other one, if either was admitted to a running channel."""
+    admitted = list_admitted_owners(history)
+    return [pair for pair in permutations(view.orderers, 2) if any(one.name in admitted for one in pair)]
+
+
+def hand_over_root(view: FabricView, source: Organization, target: Organization) -> HandoffStep:
+    """Return the handoff of a CA certificate. It needs only the CA, because an orderer may be waiting for a join."""
+    ca = view.step_id(source, view.of_role(source, "ca")[0].name)
+    name = ROOT_PREFIX + source.name
+    return view.copy_to_namespace("orderer-root", source, ("Secret", CA_CERTS), target, name, ca, ROOT_KEY)
+
+
+def plan_root_handoffs(view: FabricView, history: ChannelHistory) -> list[HandoffStep]:
+    """Return the handoffs that let the ordering organizations' Jobs trust each other (see `orderer_roots`)."""
+    return [hand_over_root(view, source, target) for source, target in _pair_for_roots(view, history)]
 
 
 def _correct(step: ReleaseStep, correction: Correction, values: Mapping[str, object], *patches: str) -> ReleaseStep:

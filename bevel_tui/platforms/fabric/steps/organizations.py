@@ -63,17 +63,32 @@ def _describe_users(users: Sequence[FabricUser]) -> dict[str, object]:
 class Organizations(FabricView):
     """Plans the steps for one organization at a time."""
 
+    #: the organizations that joined without orderers, so that their first peer's release has the enrolment scripts
+    peers_first: frozenset[str] = frozenset()
+    #: The organizations that were admitted to the Orderer group of running channels. Their peers start from a block 0
+    #: that has only the founder's orderers for certain.
+    admitted: frozenset[str] = frozenset()
+
+    def find_orderer_organization(self, organization: Organization) -> Organization:
+        if organization.name in self.admitted:
+            return self.founder
+        return FabricView.find_orderer_organization(self, organization)
+
     def steps(self, organization: Organization) -> list[Step]:
         network = self.network
         handoffs: list[HandoffStep] = []
         passwords = plan_secrets(network, organization)
         releases: list[ReleaseStep] = [self.ca(organization, passwords)]
-        for orderer in self.of_role(organization, "orderer"):
-            releases.append(self.orderer(organization, orderer, releases))
-        for peer in self.of_role(organization, "peer"):
-            handoff = self.orderer_ca(organization, peer)
-            handoffs += [handoff] if handoff else []
-            releases.append(self.peer(organization, peer, releases, handoff))
+        nodes = self.list_nodes(organization)
+        if organization.name in self.peers_first:
+            nodes = (*self.of_role(organization, "peer"), *self.of_role(organization, "orderer"))
+        for node in nodes:
+            if node.role == "orderer":
+                releases.append(self.orderer(organization, node, releases))
+            else:
+                handoff = self.orderer_ca(organization, node)
+                handoffs += [handoff] if handoff else []
+                releases.append(self.peer(organization, node, releases, handoff))
         releases += [self.console(organization, console, releases) for console in self.of_role(organization, "console")]
         return [
             release_steps.namespace_step(network, organization),
@@ -298,7 +313,7 @@ class Organizations(FabricView):
                 reissue = Reissue(CA_CERTS, replaced, "cacerts" if is_msp else "cacrt", needs_consent=is_msp)
             ref = ObjectRef("v1", "Secret", name, namespace)
             products.append(Produced(ref, keys, ("keystore",) if is_msp else keys[-1:], keep=True, reissue=reissue))
-        if first and release.role == "orderer":
+        if release.role == "orderer" and release.index == 0:
             ref = ObjectRef("v1", "ConfigMap", ORDERER_TLS, namespace)
             products.append(Produced(ref, ("cacert",), keep=True))
         return tuple(products)
@@ -316,7 +331,7 @@ class Organizations(FabricView):
         return release.role != "orderer" or name != f"{release.name}-tls"  # channels list consenters by TLS key
 
     def orderer_ca(self, organization: Organization, peer: NamedRelease) -> HandoffStep | None:
-        """Return the handoff of the orderers' CA certificate to a peer, or None if its organization has orderers."""
+        """Return the handoff of the orderers' CA certificate to a peer, or None if it uses its organization's own."""
         source = self.find_orderer_organization(organization)
         if organization.name == source.name:
             return None

@@ -14,16 +14,18 @@ from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric import expected, monitoring
 from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS
-from bevel_tui.platforms.fabric.history import ChannelHistory, after
-from bevel_tui.platforms.fabric.names import list_partners
+from bevel_tui.platforms.fabric.history import after, get_channel_history
+from bevel_tui.platforms.fabric.names import fabric_roles, list_partners
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
 from bevel_tui.platforms.fabric.steps.channel_updates import (
+    Signatures,
     add_update_steps,
     plan_address_updates,
     plan_batch_updates,
     wait_for_restorations,
 )
 from bevel_tui.platforms.fabric.steps.channels import ChannelPlanner
+from bevel_tui.platforms.fabric.steps.ordering_changes import list_admitted_owners
 from bevel_tui.platforms.fabric.steps.organizations import Organizations
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object
@@ -44,25 +46,24 @@ def steps(network: Network, ports: Mapping[tuple[str, str, str], int] | None = N
 
     `ports` is unused, because the gateways route all connections by hostname.
     """
-    planned = plan_without_updates(network, ChannelHistory(), frozenset())
+    planned = plan_without_updates(network, PermanentFacts(network, network))
     if not list_partners(network):
         return planned
     history = after(PermanentFacts(network, network), network)
     return tuple(add_update_steps(network, PermanentFacts(network, network, ledger=history), planned))
 
 
-def plan_without_updates(network: Network, history: ChannelHistory, absent: frozenset[str]) -> tuple[Step, ...]:
-    """Return the steps of a new network, except for the channel updates that admit its external organizations.
-
-    `absent` are the organizations that are absent from the run.
-    """
+def plan_without_updates(network: Network, recorded_state: PermanentFacts) -> tuple[Step, ...]:
+    """Return the steps of a new network, except for the channel updates that admit its external organizations."""
+    history = get_channel_history(recorded_state)
     restored = history.restored
-    organizations = Organizations(network)
+    absent = recorded_state.absent
+    peers_first = frozenset(name for name, one in recorded_state.joined.items() if not fabric_roles(one).orderers)
+    organizations = Organizations(network, peers_first, list_admitted_owners(history))
     planned = [step for organization in network.organizations for step in organizations.steps(organization)]
     channel_steps = ChannelPlanner(network).steps()
-    updates = plan_batch_updates(network, channel_steps, restored) + plan_address_updates(
-        network, channel_steps, restored
-    )
+    signatures = Signatures(network, history)
+    updates = plan_batch_updates(signatures, channel_steps) + plan_address_updates(signatures, channel_steps)
     return (
         *planned,
         *channel_steps,

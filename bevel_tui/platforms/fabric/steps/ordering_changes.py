@@ -1,0 +1,115 @@
+"""Fit the nodes and their joins around the updates that change a running channel's orderers.
+
+`channel_members` chooses the updates and their order, and `channel_updates` plans their Jobs. This module adds what
+happens between them:
+
+- A new organization's orderers join after its admission, and before the updates that make them consenters.
+- Its peers' Jobs use its own first orderer, so they wait until that is a consenter.
+- The peers restart after the endpoints have changed, and before any consenter is removed. A peer that has ever restarted
+  keeps the orderers that it first read [fabric: internal/peer/node/start.go].
+
+Only unfinished updates are waited for (see `Update.is_awaited`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+
+from bevel_tui.platforms.common.container_changes import ContainerChange, correct_containers
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.fabric.channel_members import Update
+from bevel_tui.platforms.fabric.history import ChannelHistory, get_channel_history
+from bevel_tui.platforms.fabric.patch_names import ORDERER_CA_BY_ADDRESS
+from bevel_tui.platforms.fabric.steps.release_builder import FabricView
+from bevel_tui.records.network import Network
+from bevel_tui.records.steps import ReleaseStep, Step
+
+#: the peers' variable with each channel's last update that changed the endpoints; it only makes the pod restart
+RESTART_VARIABLE = "BEVEL_TUI_ORDERING_UPDATES"
+_PEER = "fabric-peernode"
+_PEER_JOIN = "fabric-channel-join"
+_ORDERER_JOIN = "fabric-osnadmin-channel-create"
+
+
+def list_admitted_owners(history: ChannelHistory) -> frozenset[str]:
+    """Return the organizations that were ever admitted to the Orderer group of a running channel."""
+    return frozenset(update.organization for update in history.updates if update.group)
+
+
+def list_gated_joins(view: FabricView, history: ChannelHistory) -> dict[str, Update]:
+    """Map the ID of each step that joins a new ordering organization's nodes to a channel to the update that it needs."""
+    gated = {}
+    for organization in view.orderers:
+        first = view.of_role(organization, "orderer")[0].name
+        for update in history.updates:
+            if update.organization != organization.name or not (update.is_awaited and update.joins):
+                continue
+            if update.group:
+                gated[view.step_id(organization, update.channel)] = update
+            elif update.orderer == first:
+                joins = (join for join in view.of_role(organization, "join") if join.channel == update.channel)
+                gated |= {view.step_id(organization, join.name): update for join in joins}
+    return gated
+
+
+def follow_ordering_updates(network: Network, recorded_state: PermanentFacts, steps: Sequence[Step]) -> list[Step]:
+    """Return the steps with the peers' restarts, and with the dependencies on and of the updates."""
+    history = get_channel_history(recorded_state)
+    if all(update.kind == "member" for update in history.updates):
+        return list(steps)
+    releases = [step for step in steps if isinstance(step, ReleaseStep)]
+    order = _UpdateOrder(network, history, releases, list_gated_joins(FabricView(network), history))
+    return [order.adapt(step) if isinstance(step, ReleaseStep) else step for step in steps]
+
+
+@dataclass(frozen=True, slots=True)
+class _UpdateOrder(FabricView):
+    history: ChannelHistory
+    releases: Sequence[ReleaseStep]
+    gated: dict[str, Update]
+
+    def adapt(self, step: ReleaseStep) -> ReleaseStep:
+        if step.chart in (_PEER, _PEER_JOIN) and step.organization in list_admitted_owners(self.history):
+            step = replace(step, patches=(*step.patches, ORDERER_CA_BY_ADDRESS), earlier=())
+        if step.chart == _PEER:
+            return self._restart_peer(step)
+        if step.chart == _PEER_JOIN:  # the channel has a quorum without the newcomers
+            step = replace(step, needs=tuple(need for need in step.needs if need not in self.gated))
+        return replace(step, needs=tuple(dict.fromkeys((*step.needs, *self._list_needs(step)))))
+
+    def _find_submissions(self, updates: Iterable[Update]) -> tuple[str, ...]:
+        places = {(update.signers[-1], update.release) for update in updates if update.signers}
+        return tuple(step.id for step in self.releases if (step.organization, step.release) in places)
+
+    def _restart_peer(self, step: ReleaseStep) -> ReleaseStep:
+        updates = sorted((one for one in self.history.updates if one.restarts_peers), key=lambda one: one.number)
+        if not updates or self._is_adopted(step):
+            return step
+        numbers = {update.channel: update.number for update in updates}
+        value = " ".join(f"{channel}={number}" for channel, number in sorted(numbers.items()))
+        step = correct_containers(step, {step.release: ContainerChange(env={RESTART_VARIABLE: value})})
+        awaited = self._find_submissions(update for update in updates if update.is_awaited)
+        return replace(step, upgrades_after=awaited, earlier=())
+
+    def _is_adopted(self, step: ReleaseStep) -> bool:
+        return any(one.name == step.organization and one.state == "existing" for one in self.network.organizations)
+
+    def _list_needs(self, step: ReleaseStep) -> list[str]:
+        needs = []
+        if step.id in self.gated:
+            needs += self._find_submissions([self.gated[step.id]])
+        for update in self.history.updates:
+            if update.kind != "consenter":
+                continue
+            is_own_join = step.chart == _ORDERER_JOIN and step.release == update.channel
+            if update.joins and is_own_join and step.organization == update.organization:
+                needs += self._list_ids(update.organization, update.orderer)
+            elif step.release == update.release and update.joins and step.organization == update.organization:
+                needs += self._list_ids(update.organization, update.channel)
+            elif step.release == update.release and update.is_awaited and not update.restarts_peers:
+                needs += (peer.id for peer in self.releases if peer.chart == _PEER and not update.joins)
+        return needs
+
+    def _list_ids(self, organization: str, release: str) -> list[str]:
+        return [step.id for step in self.releases if (step.organization, step.release) == (organization, release)]
