@@ -105,9 +105,9 @@ wait_for_follower() {
 
 # The file outlives the container, so an attempt that finds its own update committed waits again.
 wait_for_awaited() {
-  read -r newest awaited < awaited
+  read -r newest addresses < awaited
   # shellcheck disable=SC2086 # a list of addresses
-  wait_for_all ${awaited}
+  wait_for_all ${addresses}
   echo "These consenters of ${CHANNEL_NAME} are active:${active}"
 }
 [ ! -s awaited ] || wait_for_awaited
