@@ -31,6 +31,8 @@ from bevel_tui.tasks import run_tasks
 
 #: How long to wait for an inventory, which may replace the preset's example domains.
 _INVENTORY_TIMEOUT_SECONDS = 10.0
+#: How long to wait for more clusters after the first, whose inventory is outdated if it was away during a deployment.
+_GRACE_SECONDS = 2.0
 
 
 async def read_decided_network(network: Network, kubeconfig: str | None = None) -> Network:
@@ -90,10 +92,9 @@ async def has_releases(network: Network, kubeconfig: str | None = None) -> bool:
 
 
 async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Network | None:
-    """Return the network from the inventory of the first cluster that responds with a current one.
+    """Return the network from the newest inventory, without waiting long for a cluster that does not respond.
 
-    The other clusters are not waited for, so an unreachable cluster causes no delay. If no cluster has a current
-    inventory, fall back to the inventory of a stopped network or a backup.
+    If no cluster has a current inventory, fall back to the inventory of a stopped network or a backup.
     """
     used = list_own_clusters(network)
     reads = [
@@ -104,11 +105,14 @@ async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Net
     histories = []
     async with run_tasks(*reads) as tasks:
         with suppress(TimeoutError):  # the command itself reports unresponsive clusters
-            async with time_limit(_INVENTORY_TIMEOUT_SECONDS):
+            async with time_limit(_INVENTORY_TIMEOUT_SECONDS) as limit:
                 for read in asyncio.as_completed(tasks):
                     histories.append(await read)
-                    if histories[-1].inventory and not histories[-1].inventory_backup:
+                    current = [one for one in histories if one.inventory and not one.inventory_backup]
+                    if 2 * len(current) > len(used):  # any majority has the newest inventory
                         break
+                    if current and limit.when() is not None:  # the limit is paused during a login
+                        limit.reschedule(asyncio.get_running_loop().time() + _GRACE_SECONDS)
             await wait_for_logins()
     with suppress(BevelError):  # written by a newer version; the command reports that
         if recorded_state_store.select_inventory(histories):
