@@ -15,10 +15,9 @@ platform:
       batch: {timeout: 500ms, max_messages: 500} # for new networks; Bevel cuts blocks after 2s or 10 transactions
   chaincodes:
     # Installed on every peer, approved by each organization, committed once, then initialized with one call.
-    # For new code, increase version and sequence; bevel-tui then installs, approves and commits again.
+    # For new code, change the version; bevel-tui then installs, approves and commits again.
     - name: assettransfer
       version: "1"
-      sequence: 1
       external:
         image: ghcr.io/hyperledger/bevel-samples-example:1.0
       init: [InitLedger]

@@ -264,8 +264,7 @@ BESU_CASES = [
 ]  # fmt: skip
 
 CODE = "platform.chaincodes.0"
-NEXT = ((f"{CODE}.sequence", 2),)
-NEW_CODE = (*NEXT, (f"{CODE}.version", "2"))
+NEW_CODE = ((f"{CODE}.version", "2"),)
 REPOSITORY = ((CODE, {"name": "assets", "repository": {"url": "git.example.test/assets"}}),)
 PRIVATE = (*REPOSITORY, (f"{CODE}.repository.username", "a"), (f"{CODE}.repository.password", {"env": "A"}))
 SOURCE = ((CODE, {"name": "assets", "source": "assets", "registry": "one.example.test"}),)
@@ -273,7 +272,6 @@ TWO_CHANNELS = (("platform.channels.1", {"name": "bills"}),)
 OWN_CHANNEL = (("platform.channels.1", {"name": "bills", "participants": ["supplychain"]}),)
 COLLECTION = ((f"{CODE}.collections", [{"name": "prices", "organizations": ["supplychain", "carrier"]}]),)
 PRICES = f"{CODE}.collections.0"
-NEW_DEFINITION = Seen("Release", '"sequence": 2')
 POLICY = "OR('carrierMSP.peer')"
 
 WITH_BANK = (
@@ -299,9 +297,9 @@ FABRIC_CASES = [
     Case("platform.channels.0.batch.preferred_kib", 2000, Seen("Release", "2048000"), apart=True),
     Case("platform.chaincodes.1", {**CHAINCODE, "name": "tokens"}, Seen("Pod", "cc-tokens"), apart=True),
     Case(f"{CODE}.name", "tokens", Seen("Pod", "cc-tokens"), apart=True),
-    Case(f"{CODE}.version", "2", REFUSED),
-    Case(f"{CODE}.version", "2", Seen("Pod", "assets_2"), along=NEXT),
-    Case(f"{CODE}.sequence", 2, NEW_DEFINITION, apart=True),
+    Case(f"{CODE}.version", "2", Seen("Pod", "assets_2"), apart=True),
+    Case(f"{CODE}.sequence", 2, RUN_ONLY),
+    Case(f"{CODE}.sequence", 2, REFUSED, given=((f"{CODE}.sequence", 3),)),
     Case(f"{CODE}.channel", "bills", Seen("Release", '"channel": {"name": "bills"}'), given=TWO_CHANNELS),
     Case(f"{CODE}.channels", ["trade", "bills"], Seen("Release", '"channel": {"name": "bills"}'), given=TWO_CHANNELS),
     Case(f"{CODE}.organizations", ["carrier", "supplychain"], Seen("Release", '"creator": "carrier-net"'), apart=True),
@@ -319,18 +317,17 @@ FABRIC_CASES = [
     Case(f"{CODE}.registry", "two.example.test", Seen("Pod", "two.example.test"), given=SOURCE),
     Case(f"{CODE}.external.image", "example.test/assets:2", Seen("Pod", "assets:2")),
     Case(f"{CODE}.external.address", "two.example.test:9999", REFUSED, given=((f"{CODE}.external", {"address": "one.example.test:9999"}),)),
-    Case(f"{CODE}.endorsement", POLICY, REFUSED),
-    Case(f"{CODE}.endorsement", POLICY, Seen("Release", "carrierMSP.peer"), along=NEXT),
-    Case(f"{CODE}.collections", COLLECTION[0][1], REFUSED),
-    Case(f"{PRICES}.name", "costs", REFUSED, given=COLLECTION, along=NEXT),
-    Case(f"{PRICES}.organizations", ["carrier"], REFUSED, given=COLLECTION),
-    Case(f"{PRICES}.required_peers", 1, REFUSED, given=COLLECTION),
-    Case(f"{PRICES}.max_peers", 1, NEW_DEFINITION, given=COLLECTION, along=NEXT),
-    Case(f"{PRICES}.blocks_to_live", 9, REFUSED, given=COLLECTION, along=NEXT),
-    Case(f"{PRICES}.member_only_read", False, REFUSED, given=COLLECTION),
-    Case(f"{PRICES}.member_only_write", False, REFUSED, given=COLLECTION),
-    Case(f"{PRICES}.endorsement", POLICY, REFUSED, given=COLLECTION),
-    Case(f"{CODE}.init", ["InitLedger"], REFUSED),
+    Case(f"{CODE}.endorsement", POLICY, Seen("Release", "carrierMSP.peer"), apart=True),
+    Case(f"{CODE}.collections", COLLECTION[0][1], Seen("ConfigMap", "prices"), apart=True),
+    Case(f"{PRICES}.name", "costs", REFUSED, given=COLLECTION),
+    Case(f"{PRICES}.organizations", ["carrier"], Seen("ConfigMap", "supplychainMSP.member", is_gone=True), given=COLLECTION),
+    Case(f"{PRICES}.required_peers", 1, Seen("ConfigMap", r'requiredPeerCount\": 1'), given=COLLECTION),
+    Case(f"{PRICES}.max_peers", 1, Seen("ConfigMap", r'maxPeerCount\": 1'), given=COLLECTION),
+    Case(f"{PRICES}.blocks_to_live", 9, REFUSED, given=COLLECTION),
+    Case(f"{PRICES}.member_only_read", False, Seen("ConfigMap", r'memberOnlyRead\": false'), given=COLLECTION),
+    Case(f"{PRICES}.member_only_write", False, Seen("ConfigMap", r'memberOnlyWrite\": false'), given=COLLECTION),
+    Case(f"{PRICES}.endorsement", POLICY, Seen("ConfigMap", "carrierMSP.peer"), given=COLLECTION),
+    Case(f"{CODE}.init", ["InitLedger"], Seen("Release", "InitLedger"), apart=True),
     Case(f"{CODE}.check", ["Ping"], RUN_ONLY),
     Case("gateway.edition", "edge-stack", RUN_ONLY),
     Case("gateway.p2p_ports", "16010-16050", RUN_ONLY),

@@ -3,10 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
-import shutil
-import subprocess
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -17,7 +13,6 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build, refuse_new_network
 from bevel_tui.platforms.fabric.definitions.collections import format_collections, parse_collections
 from bevel_tui.platforms.fabric.definitions.policies import parse_policy
-from bevel_tui.platforms.fabric.patched_scripts import read_sequence_lines
 from bevel_tui.platforms.fabric.settings import Collection
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
@@ -117,18 +112,6 @@ def test_a_further_channel_changes_no_existing_release() -> None:
     assert len(jobs) == len(set(jobs))
 
 
-def test_a_later_channel_counts_its_sequence_from_one() -> None:
-    recorded_state = RecordedState.of(network()).after(network(sequence=2))
-    for sequence in (2, 3):
-        wanted = network(sequence=sequence, channels=["trade", "audit"])
-        recorded_state = of_data(to_data(recorded_state.after(wanted)), wanted)
-        planned = releases(wanted, recorded_state)
-        numbers = [
-            planned[f"carrier/approve-{name}"].values["chaincode"]["sequence"] for name in ("asset", "asset--audit")
-        ]
-        assert numbers == [sequence, sequence - 1]
-
-
 @pytest.mark.parametrize(
     ("fields", "field"),
     [
@@ -136,8 +119,8 @@ def test_a_later_channel_counts_its_sequence_from_one() -> None:
         ({"sequence": 3, "collections": [PRICES, {**PRICES, "name": "more"}]}, None),
         ({"external": None, "source": "a", "registry": "r.test", "collections": [PRICES]}, None),
         ({"sequence": 1, "collections": [PRICES]}, "sequence"),
-        ({"sequence": 2, "collections": [PRICES], "version": "2"}, "sequence"),
-        ({"sequence": 2, "collections": [{**PRICES, "max_peers": 1}]}, "sequence"),
+        ({"sequence": 2, "collections": [PRICES], "version": "2"}, None),
+        ({"sequence": 2, "collections": [{**PRICES, "max_peers": 1}]}, None),
         ({"sequence": 3}, "collections"),
         ({"sequence": 3, "collections": [{**PRICES, "blocks_to_live": 9}]}, "collections"),
     ],
@@ -150,27 +133,7 @@ def test_changes_that_fabric_would_not_take_are_refused(fields: dict[str, Any], 
 
 def test_an_older_sequence_is_also_refused_after_destroy() -> None:
     kept = of_data(to_data(RecordedState.of(network()).after(network(sequence=2))))
-    assert [effect.after for effect in list_effects(kept, network())] == ["1"]
-
-
-@pytest.mark.skipif(shutil.which("jq") is None, reason="jq is not installed")
-@pytest.mark.parametrize(
-    ("committed", "sequence"),
-    [([], "1"), ([("other", "new", 7)], "1"), ([("asset", "old", 3)], "4"), ([("asset", "new", 3)], "3"), (None, "")],
-)
-def test_a_job_takes_its_sequence_from_the_ledger(tmp_path: Path, committed: list[Any] | None, sequence: str) -> None:
-    definitions = [dict(zip(("name", "version", "sequence"), entry, strict=True)) for entry in committed or ()]
-    answer = json.dumps({"chaincode_definitions": definitions} if definitions else {})
-    (tmp_path / "peer").write_text("#!/bin/sh\n" + ("exit 1" if committed is None else f"echo '{answer}'"))
-    (tmp_path / "peer").chmod(0o755)
-    script = "\n".join([*read_sequence_lines(), 'echo "$CHAINCODE_SEQUENCE"'])
-    environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}", "CHAINCODE_NAME": "asset", "CHAINCODE_VERSION": "new"}
-    assert (
-        subprocess.run(
-            ["sh", "-c", script], env=environment, capture_output=True, text=True, check=False
-        ).stdout.strip()
-        == sequence
-    )
+    assert [effect.after for effect in list_effects(kept, network(sequence=1))] == ["1"]
 
 
 def test_batch_settings_add_only_an_update() -> None:

@@ -101,7 +101,7 @@ def test_an_uncommitted_sequence_can_be_reverted_or_corrected(is_old):
     assert effects(recorded_state, network("a", chaincodes=assets(2, version="2b"))) == [
         ("definition-committed", "assets")
     ]
-    assert effects(recorded_state, network("a", chaincodes=assets(3))) == [("definition-refused", "assets")]
+    assert effects(recorded_state, network("a", chaincodes=assets(3))) == [("definition-committed", "assets")]
 
 
 def test_a_possibly_committed_sequence_allows_both_ways():

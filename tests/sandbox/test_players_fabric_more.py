@@ -10,6 +10,8 @@ from typing import Any
 import pytest
 from cryptography import x509
 
+from bevel_tui.platforms.fabric.definitions.committed import define
+from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.sandbox.ledger_certificates import ATTRIBUTES
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 
@@ -157,29 +159,27 @@ async def test_a_chaincode_that_is_a_server(rehearse: Any, fault: Any, rerun: An
         await rerun(run, *invoke)
         await run.logged(EAST, invoke[1], "chaincode assettransfer not found")
 
-        commit = (f"{where}/commit-assettransfer", "commitcc-assettransfer-1-1")
+        label = define(chaincodes(run.network)[0]).label
+        commit = (f"{where}/commit-assettransfer", f"commitcc-assettransfer-1-{label}")
         await rerun(run, *commit, lambda job: environment(job, "ENDORSEMENT_POLICIES", "OR('a.peer')"))
         await run.logged(EAST, commit[1], "syntax error near unexpected token")
         approvals = channel.approvals["assettransfer", 1]
         approval = approvals.pop("carrierMSP")
         await rerun(run, *commit)
-        await run.logged(EAST, commit[1], "chaincode definition not agreed to by this org (carrierMSP)")
+        await run.logged(EAST, commit[1], "ENDORSEMENT_POLICY_FAILURE")
         approvals["carrierMSP"] = approval
         async with fault(run, EAST, "ConfigMap", "carrier-endorser-ca", NS):
             await rerun(run, *commit)
-            words = 'configmap "carrier-endorser-ca" not found'
-            assert await run.box.event(run.contexts[EAST], commit[1], words) == "FailedMount"
+            await run.logged(EAST, commit[1], "The peer of carrier does not endorse: failed to read TLS root cert")
         await rerun(run, *commit, lambda job: environment(job, "ENDORSING_ORG_NAMES", "supplychain"))
         await run.logged(EAST, commit[1], "number of peer addresses does not match")
 
-        approve = (f"{where}/approve-assettransfer", "approvecc-peer0-assettransfer-1-1")
+        approve = (f"{where}/approve-assettransfer", f"approvecc-peer0-assettransfer-1-{label}")
         approvals.clear()
         async with fault(run, EAST, "Secret", "admin-msp", NS):
             await rerun(run, *approve)
             words = 'secret "admin-msp" not found'
             assert await run.box.event(run.contexts[EAST], approve[1], words) == "FailedMount"
-        await rerun(run, *approve, lambda job: environment(job, "CHAINCODE_SEQUENCE", "3"))
-        await run.logged(EAST, approve[1], "requested sequence is 3, but new definition must be sequence 1")
         run.box.world.ledger(Ledgers).installed.clear()
         await rerun(run, *approve)
         await run.logged(EAST, approve[1], "Error: trailing args detected")

@@ -54,7 +54,7 @@ _CONNECT_PEERS = (
 _APPROVE_PACKAGE = (
     "A peer needs the package that its organization has approved for the current sequence. Compare `peer lifecycle "
     "chaincode queryinstalled` with `queryapproved`, and install or approve what is missing. A deployment does both "
-    "for a new `version` and `sequence` in the preset."
+    "for a new `version` in the preset."
 )
 _ASK_PARTNER = (
     "Ask the partner whether its peers are running and can reach yours, and whether it has installed and approved the "
@@ -62,7 +62,7 @@ _ASK_PARTNER = (
 )
 _COMMIT_POLICY = (
     "Commit a definition whose policy the organizations' peers can satisfy. MSP IDs are case-sensitive. To do that with "
-    "bevel-tui, correct `endorsement` in the preset, set `sequence` above the committed one, and deploy."
+    "bevel-tui, correct `endorsement` in the preset, and deploy."
 )
 _RESTORE_MEMBER = (
     "Compare the organization's CA certificates, revocation lists and NodeOUs in the channel's configuration with its "

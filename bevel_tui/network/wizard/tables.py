@@ -20,7 +20,7 @@ from bevel_tui.records.preset_problem import YamlPath
 
 #: entry fields that are shown as table columns; all others are advanced settings
 _MAIN_FIELDS = frozenset(
-    {"name", "participants", "version", "sequence", "channel", "source", "registry", "url", "image", "attributes"}
+    {"name", "participants", "version", "channel", "source", "registry", "url", "image", "attributes"}
 )
 
 

@@ -118,6 +118,9 @@ class Platform(PlatformNaming):
     """Return the notes about losing a cluster that `list_notes` may include. The wizard's review has its own."""
     list_notes: Callable[[Network], Sequence[str]] = lambda network: ()
     """Returns the plan notes for a resolved network."""
+    identify_outcome: Callable[[str, Mapping[str, Any]], str] = lambda chart, values: ""
+    """Identifies what a release with this chart and these values achieves, if another operator has to confirm each change
+    of that anew. Returns "" if one confirmation lasts."""
     settings: type[PlatformSettings]
     new_settings: Callable[[Network], Mapping[str, object]] = lambda network: {}
     """The values that a new network gets for settings that its preset omits, such as the current version.

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform, VoterCounts
 from bevel_tui.platforms.common.versions.version_facts import read_current
@@ -48,6 +48,12 @@ def _list_notes(network: Network) -> Sequence[str]:
     from bevel_tui.platforms.fabric.partners.command_effects import list_plan_notes
 
     return list_plan_notes(network)
+
+
+def _identify_outcome(chart: str, values: Mapping[str, Any]) -> str:
+    from bevel_tui.platforms.fabric.definitions.job_corrections import identify_outcome
+
+    return identify_outcome(chart, values)
 
 
 def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[Service]:
@@ -108,6 +114,7 @@ PLATFORM = Platform(
     list_lost_majorities=_list_lost_majorities,
     refuse_expired_partners=_refuse_expired_partners,
     list_notes=_list_notes,
+    identify_outcome=_identify_outcome,
     list_services=_list_services,
     list_private_stores=_list_private_stores,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},

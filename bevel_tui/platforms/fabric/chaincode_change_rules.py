@@ -6,7 +6,9 @@ I/O.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.chaincode_rules import KEEP_COLLECTION, find_policy_problems
@@ -30,11 +32,12 @@ def list_chaincode_effects(recorded_state: PermanentFacts, recorded: Definitions
         last = recorded.get(place)
         committed = last and last.committed
         refusals = [*_check_policies(wanted, chaincode, committed, index)]
-        if last is not None and committed is not None:
-            refusals += _check_sequence(chaincode, committed, last, f"platform.chaincodes[{index}].sequence")
+        if committed is not None:
+            refusals += _check_age(recorded_state, chaincode, committed, f"platform.chaincodes[{index}].sequence")
+            refusals += _check_init(chaincode, committed, f"platform.chaincodes[{index}].init")
             refusals += _check_package(chaincode, committed, f"platform.chaincodes[{index}].version")
             refusals += _check_collections(chaincode, committed, f"platform.chaincodes[{index}].collections")
-        effects += refusals or _describe_commit(chaincode, last)
+        effects += refusals or _describe_commit(chaincode, committed)
     yield from dict.fromkeys(effects)
     yield from _find_removed_servers(recorded_state, recorded, wanted)
     yield from _find_remaining_definitions(recorded_state, recorded, wanted)
@@ -52,34 +55,54 @@ def _find_remaining_definitions(
             yield make_effect("definition-stays", chaincode.name, sentence, "warning")
 
 
-def _check_sequence(chaincode: Chaincode, committed: Definition, last: Definition, path: str) -> Iterator[Effect]:
-    """Refuse a sequence number that Fabric would reject or ignore.
-
-    `last` is the most recently attempted definition, which may have been committed as well.
-    """
+def _check_age(
+    recorded_state: PermanentFacts, chaincode: Chaincode, committed: Definition, path: str
+) -> Iterator[Effect]:
+    """Refuse a preset that is older than the deployed one, if the presets count their definitions with `sequence`."""
+    if chaincode.source is not None:
+        return
     name = chaincode.name
     sequence = committed.sequence
-    if chaincode.source is not None or not sequence:
+    remedy = f"to roll back the code, use sequence {sequence + 1}"
+    if chaincode.has_sequence and chaincode.sequence < sequence:
+        reason = f"{name} was deployed with sequence {sequence}, so this preset is older; {remedy}"
+        yield _make_risk(chaincode, path, sequence, chaincode.sequence, reason)
         return
-    if chaincode.sequence < sequence:
-        reason = f"{name} is already at sequence {sequence}, and Fabric rejects lower ones; to roll back the code, use sequence {sequence + 1}"
-    elif chaincode.sequence > max(sequence, last.sequence) + 1:
-        reason = f"{name} is at sequence {sequence}, so the next definition must use sequence {sequence + 1}"
-    elif chaincode.sequence == sequence and committed.version and define(chaincode).content != committed.content:
-        reason = (
-            f"changing the version, policy, collections or initialization of {name} requires sequence {sequence + 1}"
-        )
-    elif chaincode.sequence == sequence and committed.init and committed.init != chaincode.init:
-        reason = f"{name} is already initialized; to call its init function again, use sequence {sequence + 1} and a new version"
-    else:
-        return
-    yield _make_risk(chaincode, path, sequence, chaincode.sequence, reason)
+    is_counted = chaincode.has_sequence or sequence > 1
+    if is_counted and chaincode.sequence <= sequence and _is_earlier(recorded_state, chaincode, committed):
+        reason = f"{name} was deployed with version {committed.version} and sequence {sequence}, so this preset is older; {remedy}"
+        yield _make_risk(chaincode, path, sequence, chaincode.sequence, reason)
+
+
+def _is_earlier(recorded_state: PermanentFacts, chaincode: Chaincode, committed: Definition) -> bool:
+    """Return whether a chaincode has a lower version than the committed one, or predates the first `sequence`."""
+    wanted = define(chaincode)
+    if not committed.version or wanted.content == committed.content:
+        return False
+    wanted_numbers = _parse_version(chaincode.version)
+    if wanted_numbers and wanted_numbers < _parse_version(committed.version):
+        return True
+    founding = dict(list_places(recorded_state.founding)).get(f"{chaincode.name}/{chaincode.channel}")
+    return not chaincode.has_sequence and founding is not None and define(founding).content == wanted.content
+
+
+def _parse_version(version: str) -> list[int]:
+    """Return the numbers of a version such as ``v1-2``. Other versions, such as hashes, have no order."""
+    is_numeric = re.fullmatch(r"v?[0-9]{1,4}([.-][0-9]+)*", version)
+    return [int(part) for part in re.findall(r"[0-9]+", version)] if is_numeric else []
+
+
+def _check_init(chaincode: Chaincode, committed: Definition, path: str) -> Iterator[Effect]:
+    """Refuse another `init` call for the same version, because Fabric initializes each version only once."""
+    if chaincode.version == committed.version and chaincode.init and committed.init not in {(), chaincode.init}:
+        reason = f"{chaincode.name} is already initialized; to call its init function again, use a new version"
+        yield _make_risk(chaincode, path, committed.init[0], chaincode.init[0], reason)
 
 
 def _check_package(chaincode: Chaincode, committed: Definition, path: str) -> Iterator[Effect]:
     """Refuse a changed package with an unchanged version, because the install Job would skip it."""
     if chaincode.version == committed.version and committed.package not in {"", define(chaincode).package}:
-        reason = f"changing the code or address of {chaincode.name} requires a new version and the next sequence number"
+        reason = f"changing the code or address of {chaincode.name} requires a new version"
         yield _make_risk(chaincode, path, committed.version, chaincode.version, reason)
 
 
@@ -113,24 +136,20 @@ def _make_risk(chaincode: Chaincode, path: str, before: object, after: object, r
     return Effect(path, str(before), str(after), "risk", f"{CONTRACT}{name}", reason, "definition-refused", name)
 
 
-def _describe_commit(chaincode: Chaincode, last: Definition | None) -> Iterator[Effect]:
+def _describe_commit(chaincode: Chaincode, committed: Definition | None) -> Iterator[Effect]:
     name = chaincode.name
     channel = chaincode.channel
-    wanted = define(chaincode)
-    committed = last and last.committed
-    if last is not None and last.state == "unknown" and last.sequence and last.content != wanted.content:
-        sentence = (
-            f"an earlier run may have committed sequence {last.sequence} of {name} on channel {channel}; "
-            f"if so, Fabric will only accept sequence {last.sequence + 1}"
-        )
-        yield make_effect("definition-unknown", name, sentence, "warning")
-    if committed is not None and (committed.content == wanted.content or committed.sequence == wanted.sequence > 0):
+    if committed is not None and committed.content == define(chaincode).content:
+        if chaincode.sequence > committed.sequence:
+            sentence = f"presets with a sequence below {chaincode.sequence} for {name} are refused from now on"
+            yield replace(make_effect("sequence-raised", name, sentence), is_one_way=True)
         return
-    number = f"sequence {wanted.sequence}" if wanted.sequence else f"version {wanted.version}"
-    sentence = f"{number} of {name} is committed on channel {channel}"
+    is_same_version = committed is not None and committed.version == chaincode.version
+    subject = f"a new definition of {name}" if is_same_version else f"version {chaincode.version} of {name}"
+    sentence = f"{subject} is committed on channel {channel}"
     if chaincode.init and committed is None:
         sentence += f", and {chaincode.init[0]} is called"
-    result = f"{number} of {name} was committed on channel {channel}"
+    result = f"{subject} was committed on channel {channel}"
     yield make_effect("definition-committed", name, sentence, result=result)
     if committed is not None:
         yield from _describe_upgrade(chaincode, committed)
@@ -139,14 +158,15 @@ def _describe_commit(chaincode: Chaincode, last: Definition | None) -> Iterator[
 def _describe_upgrade(chaincode: Chaincode, committed: Definition) -> Iterator[Effect]:
     name = chaincode.name
     channel = chaincode.channel
-    if chaincode.init:
+    is_new_version = chaincode.version != committed.version
+    if chaincode.init and (is_new_version or not committed.needs_init):
         sentence = (
             f"{chaincode.init[0]} is called again on the existing data of {name} on channel {channel}; "
             "to prevent this, remove `init` from the preset"
         )
         result = f"{chaincode.init[0]} was called again on the existing data of {name} on channel {channel}"
         yield make_effect("first-call-repeated", name, sentence, "warning", result=result)
-    if chaincode.external and chaincode.external.address:
+    if is_new_version and chaincode.external and chaincode.external.address:
         sentence = f"calls to {name} will fail unless the server at {chaincode.external.address} serves the new package"
         yield make_effect("server-unchecked", name, sentence, "warning")
     if committed.version:

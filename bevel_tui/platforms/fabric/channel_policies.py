@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.channel_members import Update, name_list
+from bevel_tui.platforms.fabric.definitions.absent_members import ChannelCommit, list_absence_effects
 from bevel_tui.platforms.fabric.definitions.committed import list_places
 from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met, is_custom_rule
 from bevel_tui.platforms.fabric.history import ChannelHistory, list_established_channels, read_facts, read_policies
@@ -29,7 +30,9 @@ def is_established(recorded_state: PermanentFacts, channel: str) -> bool:
 
 def list_member_changes(planned: ChannelHistory, channel: str) -> list[Update]:
     """Return the updates with which a deployment adds and removes a channel's members, in order."""
-    updates = (one for one in planned.updates if one.channel == channel and one.state != "done" and not one.orderer)
+    updates = (
+        one for one in planned.updates if one.channel == channel and one.state != "done" and one.kind == "member"
+    )
     return sorted(updates, key=lambda update: update.number)
 
 
@@ -65,6 +68,9 @@ def check_chaincodes(recorded_state: PermanentFacts, planned: ChannelHistory, wa
         can_commit = is_channel_policy_met(policies["LifecycleEndorsement"], own, members)
         lifecycle = f"{share}, whose LifecycleEndorsement policy is {policies['LifecycleEndorsement']}"
         is_endorsed = chaincode.endorsement or is_channel_policy_met(policies["Endorsement"], own, members)
+        if needs_commit and recorded_state.absent:
+            commit = ChannelCommit(wanted, chaincode, policies, members, planned.msp_ids)
+            yield from list_absence_effects(recorded_state, commit)
         if needs_commit and not can_commit and not is_custom_rule(policies["LifecycleEndorsement"]):
             sentence = f"chaincode {name} cannot be committed: {lifecycle}"
             yield make_effect("too-few-approvers", name, sentence, "risk", CONTRACT + name)

@@ -182,14 +182,22 @@ def chaincode_releases(
     for definition in split_by_channel(network, chaincode):
         if organization.name not in definition.organizations:
             continue
-        channel = definition.channel
-        # unambiguous, because chaincode names cannot contain two consecutive dashes
-        name = chaincode.name if channel == chaincode.channel else f"{chaincode.name}--{channel}"
-        yield release(channel, f"approve-{name}", "fabric-chaincode-approve")
+        yield release(definition.channel, f"approve-{_name_definition(definition)}", "fabric-chaincode-approve")
         if organization.name == definition.organizations[0]:
-            yield release(channel, f"commit-{name}", "fabric-chaincode-commit")
-            if chaincode.init is not None:
-                yield release(channel, f"invoke-{name}", "fabric-chaincode-invoke")
+            yield from name_commit_releases(definition, index)
+
+
+def name_commit_releases(definition: Chaincode, index: int) -> list[NamedRelease]:
+    """Return the releases that commit and initialize a chaincode from `split_by_channel`."""
+    actions = ("commit",) if definition.init is None else ("commit", "invoke")
+    release = functools.partial(_name_chaincode_release, index, definition.name, definition.channel)
+    return [release(f"{action}-{_name_definition(definition)}", f"fabric-chaincode-{action}") for action in actions]
+
+
+def _name_definition(definition: Chaincode) -> str:
+    # unambiguous, because chaincode names cannot contain two consecutive dashes
+    is_first = definition.channel == definition.channels[0]
+    return definition.name if is_first else f"{definition.name}--{definition.channel}"
 
 
 @functools.lru_cache(maxsize=1024)  # the releases are the same in all of a chaincode's organizations

@@ -38,9 +38,14 @@ def read_join_script() -> str:
 def read_sequence_lines() -> list[str]:
     """Return the script lines that choose the sequence number.
 
-    They reuse the committed definition's number if its version matches, and take the next number otherwise.
+    They reuse the committed definition's number if it equals theirs, and take the next number otherwise.
     """
     return read_script(definitions.__file__, "ledger_sequence.sh").strip().splitlines()
+
+
+def read_endorser_lines() -> list[str]:
+    """Return the script lines that reduce a Job's endorsers to those whose peer endorses the command in ``TRIAL``."""
+    return read_script(definitions.__file__, "select_endorsers.sh").strip().splitlines()
 
 
 def read_approval_check() -> str:

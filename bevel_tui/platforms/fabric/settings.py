@@ -169,14 +169,16 @@ class Chaincode(Model):
     )
     version: Annotated[str, Field(max_length=10, pattern=r"^[a-z0-9]([a-z0-9]|[.-][a-z0-9])*$")] = Field(
         "1",
-        description="Package version, in quotes. When the code changes, increase both `version` and `sequence`. Omit both with `source`.",
+        description="Package version, in quotes. Change it when the code changes. Omit it with `source`.",
     )
     sequence: Annotated[int, Field(ge=1, le=9999)] = Field(
         1,
-        description="Sequence number of the chaincode definition on the channel. Increase it by one for every change.",
+        description="Optional, because the sequence number comes from the ledger. If you set it, `deploy` refuses "
+        "presets with a lower one.",
     )
     channel: ChannelName | None = Field(
-        None, description="Channel that the chaincode runs on. Default: the first channel."
+        None,
+        description="Channel that the chaincode runs on. Default: the first channel; a running chaincode keeps its channel.",
     )
     channels: tuple[ChannelName, ...] = Field(
         (),
@@ -208,7 +210,7 @@ class Chaincode(Model):
     env: Variables = Field(
         {},
         description="Environment variables for the chaincode server, as strings or secret references. They override those "
-        "of the `chaincode` role. Changing them restarts the server, but needs no new version or sequence.",
+        "of the `chaincode` role. Changing them restarts the server, but needs no new version.",
     )
     endorsement: SignaturePolicy | None = Field(
         None,
@@ -252,6 +254,11 @@ class Chaincode(Model):
         chaincode = self.model_copy(update={"version": version, "indexes": indexes})
         chaincode._origin = _Origin(self.preset_folder or pathlib.Path())
         return chaincode
+
+    @property
+    def has_sequence(self) -> bool:
+        """Whether the preset states `sequence`."""
+        return self.sequence != 1 or "sequence" in self.model_fields_set
 
     @property
     def has_source_version(self) -> bool:

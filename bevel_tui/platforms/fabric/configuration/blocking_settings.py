@@ -125,7 +125,7 @@ def list_definition_blockers(settings: Mapping[str, ChannelSetting], config: Cha
     reason = "The channel's peers cannot satisfy the endorsement policy"
     if strangers:
         reason += f", because no member has the MSP ID {join_names(strangers, 'or', most=3)}"
-    advice = "Correct the chaincode's `endorsement` in the preset, increase its `sequence`, and deploy."
+    advice = "Correct the chaincode's `endorsement` in the preset, and deploy."
     return [BlockingSetting("policy", "endorse", reason, advice=CORRECT if is_reference else advice)]
 
 

@@ -35,7 +35,7 @@ class OutsideChanges:
     - `restored`: the sequence of the configuration to correct, by ``channel/key`` for `BATCH` and each list of addresses.
       It gives the update a new release, because the Jobs of an earlier one have completed.
     - `missing`: the (channel, organization or ``organization/orderer``) pairs to add again.
-    - `sequences`: the number that a definition must have on the ledger, by ``chaincode/channel``.
+    - `sequences`: the next number of each definition to commit again, by ``chaincode/channel``.
     """
 
     restored: dict[str, int] = field(default_factory=dict)
@@ -88,7 +88,7 @@ def _add_channel_difference(changes: OutsideChanges, channel: str, found: Channe
 def _add_definition(
     changes: OutsideChanges, wanted: Network, chaincode: Chaincode, known: Definition, values: Mapping[str, str]
 ) -> None:
-    """Number the next definition after the ledger's, if others have committed definitions since the recorded one."""
+    """Commit the preset's definition again if others have committed a different one since the recorded one."""
     committed = known.committed
     sequence = int(values[SEQUENCE])
     if committed is None or not committed.version or sequence < committed.ledger_sequence:
@@ -97,23 +97,14 @@ def _add_definition(
     def compare(definition: Definition) -> list[PresetDifference]:
         return compare_definition(wanted, list_preset_settings(definition, list_custom_msp_ids(wanted)), values)
 
-    planned = define(chaincode, known.first)
+    planned = define(chaincode)
     differences = compare(planned)
     is_changed = bool(compare(committed) and compare(known))
     if is_changed:
         subject = f"{chaincode.name} on channel {chaincode.channel}"
         changes.effects += (_describe_difference(subject, chaincode.name, one) for one in differences)
-    if any(difference.advice for difference in differences):
-        return
-    place = f"{chaincode.name}/{chaincode.channel}"
-    is_edited = planned.content != known.content
-    if not planned.sequence:  # its Jobs take the next number themselves, but only for a new version
-        if differences and is_changed and (not is_edited or values["version"] == planned.version):
-            changes.sequences[place] = sequence + 1
-    elif is_changed or (is_edited and sequence > known.ledger_sequence):
-        needed = sequence + bool(differences)
-        if planned.ledger_sequence < needed and (differences or is_edited):
-            changes.sequences[place] = needed
+    if is_changed and differences and not any(difference.advice for difference in differences):
+        changes.sequences[f"{chaincode.name}/{chaincode.channel}"] = sequence + 1
 
 
 def _describe_difference(place: str, subject: str, difference: PresetDifference) -> Effect:

@@ -1,19 +1,18 @@
 """Track which chaincode definitions have been committed on each channel.
 
-Fabric numbers the definitions on each channel from 1, whereas a chaincode has a single `sequence` in the preset. A
-channel that gets the chaincode later therefore has lower numbers. Definitions can never be removed from a channel, so
-the record also includes those that are no longer in the preset. This module does no I/O.
+The Jobs take a definition's sequence number from the ledger (``ledger_sequence.sh``), so that a preset fits any network.
+The record only decides when they have to run, and which changes to refuse. Definitions can never be removed from a
+channel, so it also includes those that are no longer in the preset. This module does no I/O.
 """
 
 from __future__ import annotations
 
-import base64
+import zlib
 from collections.abc import Container, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
-from bevel_tui.platforms.common.permanent_facts import Installed
-from bevel_tui.platforms.fabric.definitions.collections import parse_collections
+from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.names import chaincodes, split_by_channel
 from bevel_tui.platforms.fabric.settings import Chaincode, Collection
 from bevel_tui.records.network import Network
@@ -26,17 +25,19 @@ State = Literal["planned", "prepared", "unknown", "done"]
 class Definition:
     """The definition of a chaincode on one channel. Until it is committed, `replaces` holds the previous definition.
 
-    - `sequence`: the preset's current sequence number, or 0 for a chaincode with `source`, whose Jobs query the ledger
-      for it.
-    - `first`: the preset's sequence number that corresponds to the channel's number 1. It decreases with each definition
-      that was committed without bevel-tui.
+    - `sequence`: the last `sequence` that a preset stated. It only serves to recognize an older preset.
+    - `ledger_sequence`: the lowest number that the definition can have on its channel.
+    - `label`: ends the names of its Jobs, so that they run again for every new definition. If it is a number, the Jobs
+      were first installed with that fixed sequence.
+    - `is_upgrade`: whether it follows another definition, whose servers may be in use.
+    - `stand_ins`: the organizations that have committed a definition because the first one was absent.
     - `version`: empty if only the sequence numbers are known.
     - `package`: what the peers installed this version from, or empty if unknown.
     - `init`: the initialization call that was made, or empty if unknown.
     """
 
-    sequence: int
-    first: int = 1
+    sequence: int = 1
+    ledger_sequence: int = 1
     version: str = ""
     endorsement: str | None = None
     collections: tuple[Collection, ...] = ()
@@ -44,20 +45,17 @@ class Definition:
     organizations: tuple[str, ...] = ()
     package: str = ""
     init: tuple[str, ...] = ()
+    label: str = ""
+    is_upgrade: bool = False
+    stand_ins: tuple[str, ...] = ()
     state: State = field(default="planned", compare=False)
     replaces: Definition | None = field(default=None, compare=False, repr=False)
 
     @property
     def content(self) -> tuple[object, ...]:
         """The fields that are stored on the channel. Changing any of them requires a new sequence number."""
-        return self.sequence, self.version, (self.endorsement or "").replace(" ", ""), self.collections, self.needs_init
-
-    @property
-    def ledger_sequence(self) -> int:
-        """The definition's number on its channel, or 0 if its Jobs query the ledger for it."""
-        if not self.sequence and self.first == 1:
-            return 0
-        return (self.sequence or 1) - self.first + 1
+        policy = (self.endorsement or "").replace(" ", "")
+        return self.version, policy, format_collections(self.collections), self.needs_init
 
     @property
     def committed(self) -> Definition | None:
@@ -76,19 +74,25 @@ def list_places(network: Network) -> Iterator[tuple[str, Chaincode]]:
             yield f"{chaincode.name}/{on_channel.channel}", on_channel
 
 
-def define(chaincode: Chaincode, first: int = 1) -> Definition:
-    """Return the definition of a chaincode on a single channel, as yielded by `list_places`."""
-    return Definition(
-        chaincode.sequence if chaincode.source is None else 0,
-        min(first, chaincode.sequence),
-        chaincode.version,
-        chaincode.endorsement,
-        chaincode.collections,
-        chaincode.init is not None,
-        chaincode.organizations,
-        _describe_package(chaincode),
-        chaincode.init or (),
+def define(chaincode: Chaincode) -> Definition:
+    """Return the first definition of a chaincode on a single channel, as yielded by `list_places`."""
+    definition = Definition(
+        sequence=chaincode.sequence,
+        version=chaincode.version,
+        endorsement=chaincode.endorsement,
+        collections=chaincode.collections,
+        needs_init=chaincode.init is not None,
+        organizations=chaincode.organizations,
+        package=_describe_package(chaincode),
+        init=chaincode.init or (),
     )
+    return replace(definition, label=_make_label(definition.content))
+
+
+def _make_label(*parts: object) -> str:
+    """Return a letter and three characters, which is the room that Job names leave."""
+    checksum = zlib.crc32(repr(parts).encode())
+    return f"{'ghjkmnpqrstuvwxz'[checksum & 0xF]}{checksum >> 4 & 0xFFF:03x}"
 
 
 def _describe_package(chaincode: Chaincode) -> str:
@@ -101,26 +105,43 @@ def _describe_package(chaincode: Chaincode) -> str:
 def plan_definitions(
     recorded: Definitions, network: Network, sequences: Mapping[str, int], absent: Container[str] = ()
 ) -> dict[str, Definition]:
-    """Return the definitions to record for a deployment of `network`.
+    """Return the definitions to record for a deployment of `network`, without the `absent` organizations.
 
-    `sequences` holds the numbers that the ledger requires where they don't follow from the record.
+    `sequences` holds the next number of each definition that has to replace one that others have committed.
     """
-    counted_names = {place.partition("/")[0] for place, known in recorded.items() if known.sequence}
     definitions = dict(recorded)
     for place, chaincode in list_places(network):
         known = recorded.get(place)
-        if known is None:
-            definitions[place] = define(chaincode, chaincode.sequence if chaincode.name in counted_names else 1)
-            continue
-        wanted = define(chaincode, known.first)
-        if place in sequences:
-            definitions[place] = replace(wanted, first=chaincode.sequence - sequences[place] + 1, replaces=known)
-        elif wanted.content == known.content:
-            definitions[place] = replace(wanted, state=known.state, replaces=known.replaces)
-        else:
-            is_counted = wanted.sequence and known.sequence  # with `source`, an offset only applies to one revert
-            definitions[place] = replace(wanted, first=wanted.first if is_counted else 1, replaces=known)
+        planned = define(chaincode) if known is None else _follow_definition(known, chaincode, sequences.get(place, 0))
+        definitions[place] = _choose_stand_ins(planned, absent)
     return definitions
+
+
+def _follow_definition(known: Definition, chaincode: Chaincode, next_sequence: int) -> Definition:
+    """Return the `known` definition if the preset still has it, and otherwise its successor."""
+    sequence = chaincode.sequence if chaincode.has_sequence else known.sequence
+    wanted = replace(define(chaincode), sequence=sequence, stand_ins=known.stand_ins)
+    if wanted.content == known.content and not next_sequence:
+        kept = ("ledger_sequence", "label", "is_upgrade", "state", "replaces")
+        return replace(wanted, **{name: getattr(known, name) for name in kept})
+    committed = known.committed
+    lowest = 1 if committed is None else committed.ledger_sequence + (committed.content != wanted.content)
+    # an organization that missed the definitions in between has to approve even one that it has approved before
+    label = _make_label(wanted.content, known.label, next_sequence)
+    return replace(wanted, ledger_sequence=max(lowest, next_sequence), label=label, is_upgrade=True, replaces=known)
+
+
+def _choose_stand_ins(definition: Definition, absent: Container[str]) -> Definition:
+    """Add a stand-in if none of the organizations that commit a new definition is present.
+
+    Earlier stand-ins stay, because removing their releases would need them to be present.
+    """
+    first = definition.organizations[:1]
+    stand_ins = tuple(name for name in definition.stand_ins if name in definition.organizations[1:])
+    present = tuple(name for name in definition.organizations if name not in absent)
+    if definition.state != "done" and set(present).isdisjoint((*first, *stand_ins)):
+        stand_ins += present[:1]
+    return replace(definition, stand_ins=stand_ins)
 
 
 def reconstruct_definitions(numbers: Definitions, applied: Network) -> dict[str, Definition]:
@@ -129,46 +150,9 @@ def reconstruct_definitions(numbers: Definitions, applied: Network) -> dict[str,
     for place, chaincode in list_places(applied):
         known = numbers.get(place)
         if known is None or known.sequence == chaincode.sequence:
-            definitions[place] = define(chaincode, known.first if known else 1)
+            number = known.ledger_sequence if known else chaincode.sequence
+            definitions[place] = replace(define(chaincode), ledger_sequence=number, label=str(number))
     return definitions
-
-
-def settle_definition(tried: Definition, commit: Installed, stated_ids: Mapping[str, str]) -> Definition | None:
-    """Return the definition to record after an incomplete run, based on the state of its `commit` release."""
-    if commit.progress == "absent":
-        return tried if tried.state == "unknown" else tried.replaces
-    installed = _read_values(commit.values, tried, stated_ids)
-    if installed is None:
-        return replace(tried, state="unknown")
-    # the release of a reverted definition from `source` differs only in the channel's number
-    has_same_number = (installed.sequence, installed.first) == (tried.sequence, tried.first)
-    if has_same_number and installed.version == (tried.version or installed.version):
-        is_done = commit.progress == "done"
-        return replace(tried, state="done", replaces=None) if is_done else replace(tried, state="unknown")
-    if tried.state == "unknown":
-        return tried
-    return tried.replaces or replace(installed, state="done" if commit.progress == "done" else "unknown")
-
-
-def _read_values(values: Mapping[str, Any], tried: Definition, stated_ids: Mapping[str, str]) -> Definition | None:
-    """Return the definition in a commit release's values, or None if the values cannot be parsed."""
-    try:
-        chaincode_values = values["chaincode"]
-        encoded = chaincode_values["pdc"].get("collectionsconfig")
-        collections = parse_collections(base64.b64decode(encoded).decode(), stated_ids) if encoded else []
-        return replace(
-            tried,
-            sequence=tried.sequence and int(chaincode_values["sequence"]) + tried.first - 1,
-            first=tried.first if tried.sequence else 2 - int(chaincode_values["sequence"]),
-            version=str(chaincode_values["version"]),
-            endorsement=chaincode_values["endorsementpolicies"].strip('\\"') or None,
-            collections=tuple(Collection(**entry) for entry in collections),
-            needs_init=bool(chaincode_values["initrequired"]),
-            package="",
-            init=(),
-        )
-    except (KeyError, TypeError, ValueError, AttributeError):
-        return None
 
 
 def dump_definition(definition: Definition) -> dict[str, object]:
@@ -178,7 +162,10 @@ def dump_definition(definition: Definition) -> dict[str, object]:
     """
     return {
         "sequence": definition.sequence,
-        "first": definition.first,
+        "ledger_sequence": definition.ledger_sequence,
+        "label": definition.label,
+        "is_upgrade": definition.is_upgrade,
+        "stand_ins": definition.stand_ins,
         "version": definition.version,
         "endorsement": definition.endorsement,
         "collections": [one.model_dump(mode="json", exclude_defaults=True) for one in definition.collections],
@@ -198,21 +185,32 @@ def load_definition(data: Mapping[str, Any]) -> Definition:
         "collections": tuple(collections),
         "organizations": tuple(data["organizations"]),
         "init": tuple(data["init"]),
+        "stand_ins": tuple(data.get("stand_ins", ())),
         "replaces": data["replaces"] and load_definition(data["replaces"]),
     }
-    return Definition(**{**data, **nested})
+    fields = {**data, **nested}
+    if "first" in fields:
+        fields |= _read_numbers(fields.pop("first"), fields["sequence"] or 1)
+    return Definition(**fields)
+
+
+def _read_numbers(first: int, last: int) -> dict[str, Any]:
+    """Convert the stored form of fixed sequences: the preset's `sequence` for the channel's first and last definition."""
+    number = last - first + 1
+    return {"sequence": last, "ledger_sequence": number, "label": str(number)}
 
 
 def dump_sequences(definitions: Definitions) -> dict[str, tuple[int, int]]:
-    """Serialize the numbers in the oldest record format: the preset's sequence for the channel's first and last one."""
-    return {place: (one.first, one.sequence) for place, one in definitions.items() if one.sequence > 1}
+    """Serialize the numbers in the oldest record format. See `_read_numbers`."""
+    counted = {place: one for place, one in definitions.items() if one.sequence > 1}
+    return {place: (one.sequence - one.ledger_sequence + 1, one.sequence) for place, one in counted.items()}
 
 
 def load_sequences(data: Mapping[str, tuple[int, int]]) -> dict[str, Definition]:
     """Deserialize the output of `dump_sequences`."""
-    return {place: Definition(last, first) for place, (first, last) in data.items()}
+    return {place: Definition(**_read_numbers(first, last)) for place, (first, last) in data.items()}
 
 
 def has_history(definitions: Definitions) -> bool:
-    """Return whether the definitions differ from those that the preset would give a new network."""
-    return any(definition.first != 1 for definition in definitions.values())
+    """Return whether the definitions lead to other steps than the preset would give a new network."""
+    return any(one.is_upgrade or one.stand_ins for one in definitions.values())

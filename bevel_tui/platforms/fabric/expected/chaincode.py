@@ -11,7 +11,12 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.fabric import patch_names
 from bevel_tui.platforms.fabric.chart_facts import CRYPTO, INIT_ONCE_LINE, TOOLS_IMAGE, FabricChart, prepend_peer_wait
-from bevel_tui.platforms.fabric.patched_scripts import SERVER_PROBE, read_approval_check, read_sequence_lines
+from bevel_tui.platforms.fabric.patched_scripts import (
+    SERVER_PROBE,
+    read_approval_check,
+    read_endorser_lines,
+    read_sequence_lines,
+)
 from bevel_tui.records.objects import MutableObject
 
 
@@ -130,6 +135,10 @@ def _build_endorser_env(chart: FabricChart) -> dict[str, str]:
     }
 
 
+def _list_endorser_lines(chart: FabricChart) -> list[str]:
+    return read_endorser_lines() if patch_names.PRESENT_ENDORSERS in chart.patches else []
+
+
 def _make_definition_objects(
     chart: FabricChart,
     name: str,
@@ -162,7 +171,7 @@ def approve(chart: FabricChart) -> list[MutableObject]:
 def commit(chart: FabricChart) -> list[MutableObject]:
     name = f"{_format_job_name(chart, 'commitcc')}-{chart.text('chaincode.sequence', '1')}"
     env = {**_build_definition_env(chart), **_build_endorser_env(chart)}
-    script = ["peer lifecycle chaincode commit"]
+    script = [*_list_endorser_lines(chart), "peer lifecycle chaincode commit"]
     return _make_definition_objects(chart, name, "commitchaincode", script, env, shared_charts.packages_volume())
 
 
@@ -173,7 +182,8 @@ def invoke(chart: FabricChart) -> list[MutableObject]:
         "INVOKE_ARGUMENTS": chart.text("chaincode.invokearguments"),
         **_build_endorser_env(chart),
     }
-    script = ["peer chaincode invoke --isInit", *([INIT_ONCE_LINE] if patch_names.INIT_ONCE in chart.patches else [])]
+    init_once = [INIT_ONCE_LINE] if patch_names.INIT_ONCE in chart.patches else []
+    script = [*_list_endorser_lines(chart), "peer chaincode invoke --isInit", *init_once]
     name = _format_job_name(chart, "invokecc", chart.text("peer.name", "peer0"))
     return [_make_job(chart, name, "invokechaincode", script, env)]
 

@@ -4,10 +4,16 @@ from __future__ import annotations
 
 import json
 import re
+from collections.abc import Iterable
 
 from bevel_tui.platforms.fabric import patch_names, patched_scripts
 from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, INIT_ONCE_LINE
-from bevel_tui.platforms.fabric.patched_scripts import COLLECTIONS_FILE, SERVER_PROBE, read_sequence_lines
+from bevel_tui.platforms.fabric.patched_scripts import (
+    COLLECTIONS_FILE,
+    SERVER_PROBE,
+    read_endorser_lines,
+    read_sequence_lines,
+)
 from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates, templates
 from bevel_tui.records.patches import define_patch
 
@@ -145,17 +151,52 @@ def check_approved_collections(tree: Tree) -> Tree:
     "fabric-chaincode-approve",
     "fabric-chaincode-commit",
     after=(patch_names.SKIP_EXISTING_APPROVAL,),
+    revision=2,
+    reason="A definition that only changes the policy or the collections gets the committed one's sequence number.",
 )
 def take_sequence_from_ledger(tree: Tree) -> Tree:
-    """Make the Jobs derive the sequence number from the ledger.
+    """Make the Jobs derive the sequence number from the ledger, so that the chart's value only names them.
 
-    A locally counted number would be wrong after a run that failed before the commit. The peer's ledger is up to date
-    by then, because the Job first runs the approval check, which waits until the peer has all blocks.
+    The peer's ledger is up to date by then, because the approval check first waits until the peer has all blocks. That
+    check also replaces the chart's own, which takes any approval of the same version for the wanted one.
     [fabric-chaincode-approve/templates/approve_chaincode.yaml, fabric-chaincode-commit/templates/commit_chaincode.yaml]
     """
-    lines = "".join(r"\1" + line.replace("\\", r"\\") + r"\n" for line in read_sequence_lines())
     pattern = r"^( +)(?:APPROVALS=\$\(peer lifecycle chaincode querycommitted |## Checking committed chaincode$)"
-    return replace_in_templates(tree, pattern, lines + r"\g<0>", what="a query for the committed definition")
+    lines = _indent_lines(read_sequence_lines())
+    patched = replace_in_templates(tree, pattern, lines + r"\g<0>", what="a query for the committed definition")
+    if not any("approveformyorg -o" in text for text in templates(tree).values()):
+        return patched
+    own_check = r"^( +)APPROVED=\$\(peer lifecycle chaincode queryapproved (?:.*\n)+?\1fi\n"
+    return replace_in_templates(patched, own_check, "", what="the approval query")
+
+
+@define_patch(
+    patch_names.PRESENT_ENDORSERS,
+    "fabric-chaincode-commit",
+    "fabric-chaincode-invoke",
+    after=(patch_names.LEDGER_SEQUENCE, patch_names.INIT_ONCE),
+)
+def select_present_endorsers(tree: Tree) -> Tree:
+    """Send a commit or an initialization only to the peers that endorse it, so that a majority is enough.
+
+    The initialization then waits for its block, because too few endorsements only show there.
+    [fabric-chaincode-commit/templates/commit_chaincode.yaml, fabric-chaincode-invoke/templates/invoke_chaincode.yaml]
+    """
+    if any("INVOKE_CMD=" in text for text in templates(tree).values()):
+        lines = ['TRIAL="${INVOKE_CMD}"', *read_endorser_lines(), 'INVOKE_CMD="${INVOKE_CMD} --waitForEvent"']
+    else:
+        trial = 'TRIAL="peer lifecycle chaincode commit ${DEFINITION} --sequence ${CHAINCODE_SEQUENCE}"'
+        lines = [trial, *read_endorser_lines()]
+        # the chart ignores this query's result, and its errors would hide the commit's
+        unused = r"^ +(?:eval \$\{COMMITREADINESS_CMD\}|COMMITREADINESS_CMD= .*)\n"
+        tree = replace_in_templates(tree, unused, "", what="a line of the commit readiness query", times=3)
+    pattern = r"^( +)for item in \$ENDORSERS_CORE_PEER_ADDR$"
+    return replace_in_templates(tree, pattern, _indent_lines(lines) + r"\g<0>", what="the loop over the endorsers")
+
+
+def _indent_lines(lines: Iterable[str]) -> str:
+    """Return a regex replacement that inserts the lines with the indentation in group 1."""
+    return "".join(r"\1" + line.replace("\\", r"\\") + r"\n" for line in lines)
 
 
 @define_patch(patch_names.CHANNEL_JOB, "fabric-chaincode-approve", "fabric-chaincode-commit", "fabric-chaincode-invoke")

@@ -3,6 +3,9 @@
 The chaincode charts are still at version 1.0.0 and read keys from Vault paths that no v1.3.0 chart writes. They are
 patched to mount Secrets instead, whether or not Vault is used.
 
+The order of an upgrade protects the running version: every organization approves, only then are the servers replaced,
+and the commit follows at once. Absent organizations keep their steps, but no step of a present one waits for them.
+
 For a chaincode that runs as a server, the peers install a package with the server's address instead of source code (see
 "Running Chaincode as an External Service" in Fabric's documentation). This module builds that package reproducibly,
 because its hash is part of the package ID that the server and the approvals need.
@@ -29,20 +32,21 @@ from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
 from bevel_tui.platforms.common.service_names import choose_service_suffix
 from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, format_invoke_arguments, list_admin_msp_items
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
-from bevel_tui.platforms.fabric.definitions.committed import Definitions
+from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define
+from bevel_tui.platforms.fabric.definitions.job_corrections import correct_job, list_fixed_values
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import (
     abbreviate_channel,
     chaincodes,
     list_custom_msp_ids,
+    name_commit_releases,
     releases_by_role,
     split_by_channel,
 )
-from bevel_tui.platforms.fabric.patch_names import LEDGER_SEQUENCE
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
-from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id, revise_step
+from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import Expected, HandoffStep, ObjectRef, ReleaseStep, SecretStep, Step
@@ -138,18 +142,11 @@ class Chaincodes(FabricView):
         for chaincode in chaincodes(self.network):
             for step in self.lifecycle(chaincode):
                 planned.setdefault(step.id, step)  # a CA handoff may be shared by several chaincodes
-        return [self._renumber(step) if isinstance(step, ReleaseStep) else step for step in planned.values()]
+        return list(planned.values())
 
-    def _renumber(self, step: ReleaseStep) -> ReleaseStep:
-        """Give an approval or commit its channel's sequence number."""
-        if step.chart not in ("fabric-chaincode-approve", "fabric-chaincode-commit"):
-            return step
-        chaincode = step.values["chaincode"]
-        definition = self.definitions.get(f"{chaincode['name']}/{step.values['channel']['name']}")
-        if definition is None or definition.first == 1:
-            return step
-        step = replace(step, patches=tuple(patch for patch in step.patches if patch != LEDGER_SEQUENCE))
-        return revise_step(step, {"chaincode": {"sequence": chaincode["sequence"] - definition.first + 1}})
+    def find_definition(self, chaincode: Chaincode, channel: str | None) -> Definition:
+        """Return the definition that the run commits on a channel."""
+        return self.definitions.get(f"{chaincode.name}/{channel}") or define(chaincode)
 
     def lifecycle(self, chaincode: Chaincode) -> list[Step]:
         """Return all steps for one chaincode.
@@ -158,8 +155,8 @@ class Chaincodes(FabricView):
         server per organization.
         """
         planned: list[Step] = []
-        approvals: dict[str | None, list[str]] = {}
-        servers: dict[str, str] = {}
+        approvals: dict[str | None, list[str]] = {channel: [] for channel in chaincode.channels}
+        servers: dict[str, ReleaseStep] = {}
         for organization in self.members(chaincode):
             secret = self.credentials(organization, chaincode)
             planned += [secret] if secret else []
@@ -169,40 +166,85 @@ class Chaincodes(FabricView):
                 installs.append(self.install(organization, chaincode, release, installs, secret))
             own_approvals = {r.channel: self.approve(organization, chaincode, r, installs) for r in releases["approve"]}
             for channel, approval in own_approvals.items():
-                approvals.setdefault(channel, []).append(approval.id)
+                approvals[channel] += [] if organization.name in self.absent else [approval.id]
             for release in releases.get("server", ()):
                 server = self.server(organization, chaincode, release)
-                # calls fail between replacing the server and the commit, so wait until Fabric has accepted the approval
                 server = replace(server, needs=(*server.needs, *(step.id for step in own_approvals.values())))
-                servers[organization.name] = server.id
+                servers[organization.name] = server
                 planned.append(server)
             planned += [*installs, *own_approvals.values()]
         for definition in split_by_channel(self.network, chaincode):
             planned += self.commit(definition, approvals[definition.channel], servers)
-        return planned
+        if not self.is_upgrade(chaincode):
+            return planned
+        delayed = {server.id: self.delay_server(chaincode, name, server, planned) for name, server in servers.items()}
+        return [delayed.get(step.id, step) for step in planned]
+
+    def is_upgrade(self, chaincode: Chaincode) -> bool:
+        """Return whether a chaincode's servers may be serving an earlier definition."""
+        return any(self.find_definition(chaincode, channel).is_upgrade for channel in chaincode.channels)
+
+    def delay_server(self, chaincode: Chaincode, owner: str, server: ReleaseStep, planned: Sequence[Step]) -> Step:
+        """Make a server wait for all that the commits need, since calls fail between replacing it and the commit.
+
+        If another operator commits, the server waits for the commit itself.
+        """
+        organization = find_organization(self.network, owner)
+        steps = {step.id: step for step in planned}
+        server_release = releases_of(self.network, organization)[chaincode.name]["server"][0].name
+        server_ids = {self.step_id(member, server_release) for member in self.members(chaincode)}
+        needs = list(server.needs)
+        for definition in split_by_channel(self.network, chaincode):
+            committer = self.list_committers(definition)[0]
+            commit = steps[self.step_id(committer, name_commit_releases(definition, 0)[0].name)]
+            if committer.managed == organization.managed:
+                needs += [need for need in commit.needs if need not in server_ids]
+            elif owner in definition.organizations:
+                needs.append(commit.id)
+        return replace(server, needs=tuple(dict.fromkeys(needs)))
 
     def members(self, chaincode: Chaincode) -> list[Organization]:
         """Return the organizations that run a chaincode, in preset order."""
         return [o for o in self.network.organizations if o.name in chaincode.organizations]
 
-    def commit(self, definition: Chaincode, approvals: Sequence[str], servers: Mapping[str, str]) -> list[Step]:
-        """Return the steps that commit and initialize a chaincode on one channel.
+    def list_committers(self, definition: Chaincode) -> list[Organization]:
+        """Return the organizations that have a commit release for a channel, starting with those present."""
+        stand_ins = self.find_definition(definition, definition.channel).stand_ins
+        names = dict.fromkeys((definition.organizations[0], *stand_ins))
+        present_first = sorted(names, key=lambda name: name in self.absent)
+        return [find_organization(self.network, name) for name in present_first if name in definition.organizations]
 
-        `servers` maps organizations to step IDs.
+    def commit(self, definition: Chaincode, approvals: Sequence[str], servers: Mapping[str, Step]) -> list[Step]:
+        """Return the steps that commit and initialize a chaincode on one channel. `servers` is keyed by organization.
+
+        The Jobs of any further committer run afterwards, and find that nothing is left to do.
         """
         members = self.members(definition)
-        committer = find_organization(self.network, definition.organizations[0])
-        releases = releases_of(self.network, committer)[definition.name]
-        authorities = [self.authority(o, committer) for o in members if o.name != committer.name]
-        running = tuple(servers[member.name] for member in members if member.name in servers)
-        # wait for the servers, so that an image that fails to start never becomes the channel's definition
-        needs = (*approvals, *(authority.id for authority in authorities), *running)
-        planned: list[Step] = [*authorities]
-        for release in (*releases["commit"], *releases.get("invoke", ())):
-            if release.channel == definition.channel:
-                planned.append(self.endorsed(committer, definition, release, members, needs))
-                needs = (planned[-1].id, *running)
+        present = [member for member in members if member.name not in self.absent]
+        running = {member.name: servers[member.name].id for member in present if member.name in servers}
+        index = [chaincode.name for chaincode in chaincodes(self.network)].index(definition.name)
+        planned: list[Step] = []
+        for committer in self.list_committers(definition):
+            needs = [planned[-1].id] if planned else self.list_commit_needs(definition, committer, approvals, running)
+            authorities = [self.authority(member, committer) for member in present if member.name != committer.name]
+            planned += authorities
+            needs += [authority.id for authority in authorities]
+            for release in name_commit_releases(definition, index):
+                planned.append(self.endorsed(committer, definition, release, members, tuple(needs)))
+                needs = [planned[-1].id, *running.values()]
         return planned
+
+    def list_commit_needs(
+        self, definition: Chaincode, committer: Organization, approvals: Sequence[str], servers: Mapping[str, str]
+    ) -> list[str]:
+        """Return the approvals, and the servers too, so that an image that fails to start is never committed.
+
+        In an upgrade, the servers of other operators follow the commit instead.
+        """
+        awaited = self.members(definition)
+        if self.is_upgrade(definition):
+            awaited = [member for member in awaited if member.managed == committer.managed]
+        return [*approvals, *(servers[member.name] for member in awaited if member.name in servers)]
 
     # ------------------------------------------------------------ Job inputs
 
@@ -280,8 +322,10 @@ class Chaincodes(FabricView):
         The charts name their objects after the chaincode and the peer, so every organization gets the same objects in
         its own namespace. The expected objects are therefore computed once and reused for the other organizations.
         """
+        definition = self.find_definition(chaincode, release.channel)
+        values, has_fixed_sequence = list_fixed_values(values, chaincode, definition)
         traits = {
-            table.FROM_FOLDER: chaincode.source is not None,
+            table.FROM_FOLDER: chaincode.source is not None and not has_fixed_sequence,
             table.COLLECTIONS: bool(chaincode.collections),
             table.LATER_CHANNEL: release.channel != chaincode.channels[0],
             table.LONG_CHANNEL: "abbreviation" in values.get("channel", ()),
@@ -295,6 +339,7 @@ class Chaincodes(FabricView):
                 for item in first_step.expects
             )
         step = self.release(organization, release, values, tuple(needs), version=OLD_VERSION, traits=traits, **more)
+        step = correct_job(step, definition, needs_objects=first_step is None)
         if first_step is None:
             self._first_steps[release] = step
         return step
@@ -445,7 +490,7 @@ class Chaincodes(FabricView):
         members: list[Organization],
         needs: tuple[str, ...],
     ) -> ReleaseStep:
-        """Return the commit or initialization step, which is sent to one peer of every participating organization."""
+        """Return the commit or initialization step, which asks one peer of every participating organization."""
         peer = release.peer or "peer0"
         channel = release.channel or ""
         if release.chart == "fabric-chaincode-invoke":

@@ -14,18 +14,24 @@ import re
 import shlex
 import tarfile
 import zlib
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from dataclasses import replace
 
 from bevel_tui.platforms.fabric.chart_facts import INIT_ONCE_LINE
 from bevel_tui.platforms.fabric.definitions.policies import parse_policy
-from bevel_tui.platforms.fabric.patched_scripts import APPROVAL_EXISTS_LINE, COLLECTIONS_FILE, read_sequence_lines
+from bevel_tui.platforms.fabric.patched_scripts import (
+    APPROVAL_EXISTS_LINE,
+    COLLECTIONS_FILE,
+    read_endorser_lines,
+    read_sequence_lines,
+)
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT, RunningNode, running_nodes
 from bevel_tui.sandbox.ledgers.fabric.channels import connect_peer, require_msp
 from bevel_tui.sandbox.ledgers.fabric.ledgers import InstalledPackage, Ledgers, SimulatedChannel, SimulatedDefinition
 from bevel_tui.sandbox.ledgers.fabric.replication import synchronize
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import identify_node, write_call, write_definition
 from bevel_tui.sandbox.workloads.connections import is_hung
-from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, resolve_in_cluster
 from bevel_tui.sandbox.workloads.shared_state import World
 
@@ -178,12 +184,22 @@ def _read_definition(context: PodContext, channel: SimulatedChannel) -> Simulate
         except ValueError:
             raise context.fail(f"Error: invalid signature policy: {policy}") from None
     version = context.env.get("CHAINCODE_VERSION", "")
-    sequence = int(context.env.get("CHAINCODE_SEQUENCE", "1"))
-    if read_sequence_lines()[0] in context.args:
-        current = channel.committed.get(context.env.get("CHAINCODE_NAME", ""))
-        sequence = 1 if current is None else current.sequence + (current.version != version)
     collections = context.files.get(COLLECTIONS_FILE, b"").decode().strip()
-    return SimulatedDefinition(version, sequence, context.env.get("INIT_REQUIRED") == "true", policy, collections)
+    wanted = SimulatedDefinition(version, 1, context.env.get("INIT_REQUIRED") == "true", policy, collections)
+    if not _asks_for_sequence(context):
+        return replace(wanted, sequence=int(context.env.get("CHAINCODE_SEQUENCE", "1")))
+    current = channel.committed.get(context.env.get("CHAINCODE_NAME", ""))
+    if current is None:
+        return wanted
+    return (
+        current
+        if replace(wanted, sequence=current.sequence) == current
+        else replace(wanted, sequence=current.sequence + 1)
+    )
+
+
+def _asks_for_sequence(context: PodContext) -> bool:
+    return read_sequence_lines()[0] in context.args
 
 
 async def approve(context: PodContext) -> None:
@@ -202,7 +218,9 @@ async def approve(context: PodContext) -> None:
         for candidate, node in running_nodes(context.world, PEER_PORT).items()
         if _is_in_same_namespace(context, node)
     }
-    if old_approval is not None and old_approval.version == definition.version:
+    # The chart's own check only compares the version.
+    is_same_version = old_approval is not None and old_approval.version == definition.version
+    if old_approval == definition or (is_same_version and not _asks_for_sequence(context)):
         if holders & own_peers:
             context.log(
                 f"chaincode {name} with version {definition.version} and sequence {definition.sequence} is approved in "
@@ -233,6 +251,12 @@ async def approve(context: PodContext) -> None:
             f"'ApproveChaincodeDefinitionForMyOrg': requested sequence is {definition.sequence}, but new definition must "
             f"be sequence {expected}\nChaincode approve failed."
         )
+    if current is not None and current.sequence == definition.sequence and current != definition:
+        raise context.fail(
+            "Error: proposal failed with status: 500 - failed to invoke backing implementation of "
+            f"'ApproveChaincodeDefinitionForMyOrg': attempted to redefine the current committed sequence ({current.sequence}) "
+            f"for namespace {name} with different parameters\nChaincode approve failed."
+        )
     _require_collection_members(context, channel, definition)
     approvals[member] = definition
     write_definition(context, channel, "ApproveChaincodeDefinitionForMyOrg", name, definition, [peer])
@@ -257,20 +281,42 @@ def _is_in_same_namespace(context: PodContext, node: RunningNode) -> bool:
     return node.site is context.site and node.pod["metadata"]["namespace"] == context.namespace
 
 
-async def _connect_endorsers(context: PodContext) -> list[tuple[str, str]]:
-    """Connect to each endorser, verifying it with the mounted CA certificates, and return (MSP, peer) pairs."""
+async def _collect_endorsements(context: PodContext, find_problem: Callable[[str, str], str]) -> list[tuple[str, str]]:
+    """Ask the Job's endorsers, and return the (MSP, peer) pairs of those that endorse.
+
+    `find_problem` returns the error with which a peer refuses. Unless the script selects its endorsers, all must agree.
+    """
     names = context.env.get("ENDORSING_ORG_NAMES", "").split()
     addresses = context.env.get("ENDORSERS_CORE_PEER_ADDR", "").split()
     if not names or len(names) != len(addresses):
         raise context.fail("Error: number of peer addresses does not match the number of TLS root cert files")
     endorsers = []
+    failures = []
     for name, address in zip(names, addresses, strict=True):
-        file = f"{_FOLDER}/endorsers/{name}/msp/cacerts/ca.crt"
-        if file not in context.files:
-            raise context.fail(f"Error: failed to read TLS root cert file: open {file}: no such file or directory")
-        peer = await _connect_peer(context, address, context.files[file])
-        endorsers.append((identify_node(context.world, peer, PEER_PORT)[0], peer))
+        try:
+            endorsers.append(await _ask_endorser(context, name, address, find_problem))
+        except ContainerFailed as failure:
+            if read_endorser_lines()[0] not in context.args:
+                raise
+            context.log(f"The peer of {name} does not endorse: {failure.message.removeprefix('Error: ')}")
+            failures.append(failure)
+    if not endorsers:
+        raise failures[0]
     return endorsers
+
+
+async def _ask_endorser(
+    context: PodContext, name: str, address: str, find_problem: Callable[[str, str], str]
+) -> tuple[str, str]:
+    file = f"{_FOLDER}/endorsers/{name}/msp/cacerts/ca.crt"
+    if file not in context.files:
+        raise context.fail(f"Error: failed to read TLS root cert file: open {file}: no such file or directory")
+    peer = await _connect_peer(context, address, context.files[file])
+    _find_channel(context, peer)
+    member = identify_node(context.world, peer, PEER_PORT)[0]
+    if problem := find_problem(member, peer):
+        raise context.fail(problem)
+    return member, peer
 
 
 async def commit(context: PodContext) -> None:
@@ -285,18 +331,22 @@ async def commit(context: PodContext) -> None:
             f"channel {context.env.get('CHANNEL_NAME')}, skipping... "
         )
         return
-    endorsers = await _connect_endorsers(context)
-    _find_channel(context, *(peer for _, peer in endorsers))
-    approvals = channel.approvals.get((name, definition.sequence), {})
-    for member, _ in endorsers:
-        if approvals.get(member) != definition:
-            raise context.fail(
-                "Error: proposal failed with status: 500 - failed to invoke backing implementation of "
-                f"'CommitChaincodeDefinition': chaincode definition not agreed to by this org ({member})"
-            )
+
+    def find_problem(member: str, _peer: str) -> str:
+        if channel.approvals.get((name, definition.sequence), {}).get(member) == definition:
+            return ""
+        return (
+            "Error: proposal failed with status: 500 - failed to invoke backing implementation of "
+            f"'CommitChaincodeDefinition': chaincode definition not agreed to by this org ({member})"
+        )
+
+    endorsers = await _collect_endorsements(context, find_problem)
     await _connect_orderer(context)
     if not channel.allows("LifecycleEndorsement", [member for member, _ in endorsers]):
         raise context.fail("Error: transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
+    previous = channel.committed.get(name)
+    if previous and previous.version == definition.version and channel.initialized.get(name) == previous.sequence:
+        channel.initialized[name] = definition.sequence  # Fabric initializes each version once.
     channel.committed[name] = definition
     write_definition(context, channel, "CommitChaincodeDefinition", name, definition, [peer for _, peer in endorsers])
     context.log("committed with status (VALID)")
@@ -305,9 +355,8 @@ async def commit(context: PodContext) -> None:
 async def invoke(context: PodContext) -> None:
     """Simulate invokechaincode, which runs the chaincode's initial call on a peer of each endorsing organization."""
     name = context.env.get("CHAINCODE_NAME", "")
-    endorsers = await _connect_endorsers(context)
     arguments = _read_arguments(context)
-    channel = _find_channel(context, *(peer for _, peer in endorsers))
+    channel = _find_channel(context)
     failed = "Error: endorsement failure during invoke. response: status:500 message:"
     definition = channel.committed.get(name)
     if definition is None:
@@ -317,10 +366,12 @@ async def invoke(context: PodContext) -> None:
         )
     if not definition.init_required:
         raise context.fail(f"{failed}\"chaincode '{name}' does not require initialization but called as init\"")
-    for _, peer in endorsers:
+
+    def find_problem(_member: str, peer: str) -> str:
         problem = find_launch_problem(context.world, name, definition, peer)
-        if problem:
-            raise context.fail(f'{failed}"error in simulation: {problem}"')
+        return problem and f'{failed}"error in simulation: {problem}"'
+
+    endorsers = await _collect_endorsements(context, find_problem)
     if channel.initialized.get(name) == definition.sequence:
         already_initialized = f"{failed}\"chaincode '{name}' is already initialized but called as init\""
         if INIT_ONCE_LINE not in context.args:

@@ -1,0 +1,172 @@
+"""Plans and refusals of chaincode upgrades: without a sequence, with absent organizations and with other operators."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.history import of_data, to_data
+from bevel_tui.plan.build import build
+from bevel_tui.plan.corrections import revert_missing_corrections
+from bevel_tui.plan.ownership import awaited_steps, owed_steps
+from bevel_tui.platforms.common.permanent_facts import Installed
+from bevel_tui.platforms.fabric.patch_names import LEDGER_SEQUENCE, PRESENT_ENDORSERS
+from tests.platforms.fabric_records import deployed, releases, stored
+from tests.platforms.networks import fabric
+
+EVERYONE = "AND('aMSP.peer','bMSP.peer','cMSP.peer')"
+
+
+def network(version="1", *, others="", orderers="abc", **fields):
+    chaincode = {"name": "assets", "version": version, "external": {"image": "example.test/assets"}, **fields}
+    organizations = [
+        {"name": name, "cluster": "east", "managed": name not in others, "fabric": {"orderers": int(name in orderers)}}
+        for name in "abc"
+    ]
+    return fabric(platform={"channels": [{"name": "main"}], "chaincodes": [chaincode]}, organizations=organizations)
+
+
+def without(recorded_state, names):
+    return replace(recorded_state, absent=frozenset(names))
+
+
+def plan(recorded_state, wanted):
+    return releases(wanted, recorded_state.after(wanted))
+
+
+def list_changed(recorded_state, wanted):
+    installed = plan(recorded_state, recorded_state.applied)
+    planned = plan(recorded_state, wanted)
+    return {name for name, step in planned.items() if name not in installed or installed[name].values != step.values}
+
+
+@pytest.mark.parametrize(
+    ("edit", "is_refused"),
+    [
+        pytest.param({"version": "3", "sequence": 2}, False, id="same sequence"),
+        pytest.param({"version": "3"}, False, id="no sequence"),
+        pytest.param({"version": "5", "sequence": 5}, False, id="some versions ahead"),
+        pytest.param({"version": "1", "sequence": 3}, False, id="deliberate rollback"),
+        pytest.param({"version": "3", "sequence": 1}, True, id="lower sequence"),
+        pytest.param({"version": "1"}, True, id="the first preset"),
+        pytest.param({"version": "1", "sequence": 2}, True, id="lower version"),
+    ],
+)
+def test_only_an_older_preset_is_refused(edit, is_refused):
+    recorded_state = deployed(network("2", sequence=2), deployed(network()))
+    codes = [effect.code for effect in list_effects(recorded_state, network(**edit))]
+    assert codes == ["definition-refused" if is_refused else "definition-committed"]
+
+
+def test_presets_without_a_sequence_can_roll_back():
+    recorded_state = deployed(network("2"), deployed(network()))
+    assert [effect.reason for effect in list_effects(recorded_state, network())] == [
+        "version 1 of assets is committed on channel main"
+    ]
+
+
+@pytest.mark.parametrize("edit", [{}, {"sequence": 7}])
+def test_a_sequence_alone_changes_no_release(edit):
+    assert list_changed(deployed(network("2", sequence=2), deployed(network())), network("2", **edit)) == set()
+
+
+def test_an_organization_approves_again_after_missing_a_version_and_its_rollback():
+    first = deployed(network())
+    last = deployed(network(), deployed(network("2"), first))
+    name = "east/c-net/approve-assets"
+    assert plan(last, network())[name].expects != plan(first, network())[name].expects
+
+
+@pytest.mark.parametrize(("first", "number"), [(1, 3), (3, 1), (-1, 5)])
+def test_jobs_with_a_fixed_sequence_count_as_unchanged(first, number):
+    wanted = network("2", sequence=3)
+    data = to_data(deployed(wanted))
+    facts = json.loads(data["facts.json"])
+    entry = facts["definitions"]["assets/main"]
+    for key in ("ledger_sequence", "label", "is_upgrade", "stand_ins"):
+        del entry[key]
+    entry["first"] = first
+    recorded_state = of_data({**data, "facts.json": json.dumps(facts)}, wanted)
+    assert list_effects(recorded_state, wanted) == ()
+    step = plan(deployed(wanted, recorded_state), network("2"))["east/a-net/commit-assets"]
+    installed = revert_missing_corrections(step, {})
+    assert installed.values["chaincode"]["sequence"] == number
+    assert {LEDGER_SEQUENCE, PRESENT_ENDORSERS}.isdisjoint(installed.patches)
+    assert "optional" not in repr(installed.values)
+    assert [item.ref.name for item in step.expects] == [f"commitcc-assets-2-{number}"]
+
+
+def test_no_server_is_replaced_before_every_approval():
+    server = plan(deployed(network()), network("2"))["east/b-net/cc-assets"]
+    needs = {f"east/{name}-net/approve-assets" for name in "abc"}
+    assert needs <= set(server.needs)
+    assert [wait.step for wait in server.waits if wait.step in needs] == ["east/b-net/approve-assets"]
+
+
+def test_an_absent_organization_changes_no_values_and_is_not_awaited():
+    recorded_state = deployed(network())
+    together = plan(recorded_state, network("2"))
+    apart = plan(without(recorded_state, "c"), network("2"))
+    assert {name: step.values for name, step in apart.items()} == {name: step.values for name, step in together.items()}
+    for name in ("east/a-net/commit-assets", "east/a-net/cc-assets", "east/b-net/cc-assets"):
+        assert not [need for need in apart[name].needs if "c-net" in need or "/c->" in need]
+
+
+def test_a_stand_in_commits_and_its_release_stays():
+    upgraded = deployed(network("2"), without(deployed(network()), "a"))
+    assert "east/b-net/commit-assets" in plan(without(upgraded, "a"), network("2"))["east/a-net/commit-assets"].needs
+    assert "east/a-net/commit-assets" in plan(upgraded, network("3"))["east/b-net/commit-assets"].needs
+
+
+def test_an_interrupted_run_records_the_commit_of_a_stand_in():
+    complete = deployed(network())
+    planned = without(complete, "a").after(network("2"))
+    seen = {name: Installed("done", step.values) for name, step in releases(network("2"), planned).items()}
+    del seen["east/a-net/commit-assets"]
+    assert list_effects(stored(planned.as_begun(complete).settle(seen)), network("2")) == ()
+
+
+@pytest.mark.parametrize(
+    ("absent", "layout", "edit", "needed"),
+    [
+        pytest.param("bc", {}, {}, ["b", "c"], id="minority"),
+        pytest.param("c", {}, {"endorsement": EVERYONE, "init": ["Init"]}, ["c"], id="initialization"),
+        pytest.param("a", {"orderers": "a"}, {}, ["a"], id="orderers"),
+        pytest.param("a", {"others": "c"}, {}, ["a"], id="committer of other operators"),
+        pytest.param("c", {"others": "b"}, {}, [], id="majority with another operator"),
+    ],
+)
+def test_a_commit_that_needs_an_absent_organization_is_refused(absent, layout, edit, needed):
+    effects = list_effects(without(deployed(network(**layout)), absent), network("2", **layout, **edit))
+    assert [effect.subject for effect in effects if effect.code == "organization-needed"] == needed
+
+
+@pytest.mark.parametrize(
+    ("edit", "codes"),
+    [
+        ({}, []),
+        ({"endorsement": EVERYONE}, ["calls-wait"]),
+        ({"collections": [{"name": "p", "organizations": ["a", "c"]}]}, []),
+        ({"collections": [{"name": "p", "organizations": ["c"]}]}, ["collection-waits"]),
+        ({"collections": [{"name": "p", "organizations": ["a", "c"], "required_peers": 1}]}, ["collection-waits"]),
+        ({"collections": [{"name": "p", "organizations": ["a"], "endorsement": EVERYONE}]}, ["collection-waits"]),
+    ],
+)
+def test_the_plan_says_what_waits_for_an_absent_organization(edit, codes):
+    effects = list_effects(without(deployed(network(**edit)), "c"), network("2", **edit))
+    assert [effect.code for effect in effects] == ["approval-pending", *codes, "definition-committed"]
+
+
+def test_another_operators_server_follows_the_commit():
+    def list_exchanges(others):
+        wanted = network("2", others=others)
+        planned = build(wanted, deployed(network(others=others)).after(wanted)).steps
+        steps = [step for step in planned if step.kind != "check"]
+        return [{name for name in names if "assets" in name} for names in (awaited_steps(steps), owed_steps(steps))]
+
+    awaited, owed = list_exchanges("bc")
+    assert (awaited, owed) == ({"east/b-net/approve-assets", "east/c-net/approve-assets"}, {"east/a-net/commit-assets"})
+    assert list_exchanges("a") == [owed, awaited]
