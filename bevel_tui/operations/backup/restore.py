@@ -31,6 +31,7 @@ from bevel_tui.operations.backup.decide.decide_restore import (
 from bevel_tui.operations.connections import read_object
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.site_search import SearchedSite, SiteSearch
+from bevel_tui.plan.observed.stored_records import BACKED_UP, inventory_ref
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, RESTORED
@@ -139,6 +140,8 @@ def mark_restored(obj: KubeObject, backup: Backup) -> Object:
     annotations = dict(obj.annotations)
     if obj.namespace == HOME:
         annotations[RESTORED] = backup.taken
+        if obj.ref == inventory_ref(backup.network):  # a backup is recorded only after it has been written
+            annotations[BACKED_UP + backup.organization] = backup.taken
     elif obj.namespace is not None:
         labels[data_origins.RESTORED_FOR] = backup.network
         annotations[data_origins.RESTORED_FROM] = data_origins.format_origins([describe_origin(backup)])

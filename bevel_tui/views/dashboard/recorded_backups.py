@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bevel_tui.plan.observed.data_origins import RESTORED_FOR
 from bevel_tui.plan.observed.stored_records import inventory_ref, read_backup_records
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -21,7 +22,7 @@ def list_backed_up(snapshot: Snapshot, network: NetworkFacts) -> frozenset[str]:
 
 
 def _list_key_times(snapshot: Snapshot, network: NetworkFacts, organization: str) -> Iterator[float]:
-    """Yield the creation time of each generated Secret that the snapshot shows."""
+    """Yield the creation time of each generated Secret that the snapshot shows. A restored one is as old as its backup."""
     for step in network.steps:
         cluster = snapshot.cluster(step.cluster)
         if step.organization != organization or step.kind == "handoff" or cluster is None:
@@ -29,5 +30,5 @@ def _list_key_times(snapshot: Snapshot, network: NetworkFacts, organization: str
         for key in step.renders if step.kind == "keys" else step.produces:
             kind, namespace, name = key.split("/", 2)
             secret = cluster.find(kind, namespace, name) if kind == "Secret" else None
-            if secret is not None and secret.created_at is not None:
+            if secret is not None and secret.created_at is not None and RESTORED_FOR not in secret.labels:
                 yield secret.created_at
