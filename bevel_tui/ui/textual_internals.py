@@ -13,7 +13,7 @@ import sys
 from codecs import getincrementaldecoder
 from collections.abc import Iterable
 from contextlib import suppress
-from typing import Any, TextIO, cast
+from typing import TYPE_CHECKING, Any, TextIO, cast
 
 from textual._xterm_parser import XTermParser
 from textual.app import App
@@ -31,9 +31,17 @@ from bevel_tui.debug_log import redirect_debug_log
 from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.ui.signals import TerminalClosed, detach_from_terminal
 
+if TYPE_CHECKING:
+    from textual.widgets import DataTable
+
 #: An X10 mouse report, which terminals send after a reattach. Its last three bytes could be mistaken for keys.
 _OLD_MOUSE_REPORT = re.compile(rb"\x1b\[M...", re.DOTALL)
 _PARTIAL_MOUSE_REPORT = re.compile(rb"(\x1b\[(M.{0,2})?)?\Z", re.DOTALL)
+
+
+def clear_table_caches(table: DataTable[Any]) -> None:
+    """Drop what a table has rendered. After an update, Textual never uses it again, but keeps up to 13,000 entries."""
+    table._clear_caches()
 
 
 class GuardedApp(App[int]):

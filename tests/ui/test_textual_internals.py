@@ -11,7 +11,7 @@ import pytest
 from textual.app import App
 from textual.drivers.linux_driver import LinuxDriver
 from textual.screen import Screen
-from textual.widgets import Label
+from textual.widgets import DataTable, Label
 from textual.worker import WorkerState
 
 import bevel_tui.ui
@@ -50,6 +50,7 @@ def test_textual_still_has_the_overridden_methods():
         (App, "._pruning = True"),
         (App, "._screen_resized("),
         (Screen.__init__, "self._compositor = "),
+        (DataTable.clear, "self._clear_caches()"),
         (LinuxDriver, "self.run_input_thread()"),
         (LinuxDriver.start_application_mode, "WriterThread(self._file)"),
         (LinuxDriver.start_application_mode, "self._enable_mouse_support()"),

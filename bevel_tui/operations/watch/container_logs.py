@@ -19,6 +19,8 @@ AT_ONCE = 6
 _TIMEOUT_SECONDS = 4.0
 #: number of lines to read after a Go crash, which dumps the stacks of all goroutines
 _LONG_TAIL = 5000
+#: how many logs of deleted pods to keep. They explain a Job whose pods are gone.
+_KEPT_DELETED = 50
 
 
 class LogRequest(NamedTuple):
@@ -113,8 +115,19 @@ class ContainerLogs:
             if run not in self._read:
                 yield LogRequest(pod, status.name, is_previous=state == "restarted", is_running=state == "running"), run
 
+    def _forget_old_runs(self, pods: Sequence[Pod]) -> None:
+        """Forget the runs that have been replaced, and all but the latest logs of deleted pods."""
+        current = {(pod.uid, status.name, status.restarts) for pod in pods for status in pod.all_statuses}
+        self._read = {run for run in self._read if run[:3] in current}
+        names = {f"{pod.namespace}/{pod.name}" for pod in pods}
+        deleted = [key for key in self.lines if key.rpartition("/")[0] not in names]
+        for key in deleted[:-_KEPT_DELETED]:
+            del self.lines[key]
+
     async def read(self, client: KubeClient, pods: Iterable[Pod]) -> bool:
         """Read any new logs and retry those that were unavailable. Return whether any log was read."""
+        pods = list(pods)
+        self._forget_old_runs(pods)
         unread = [pair for pod in pods for pair in self._list_unread(pod)]
         runs = {request.key: run for request, run in unread}
 

@@ -19,6 +19,7 @@ from textual.content import Content
 from textual.strip import Strip
 from textual.widgets import DataTable
 
+from bevel_tui.ui.textual_internals import clear_table_caches
 from bevel_tui.views.state_labels import clean, glyph, style, word
 from bevel_tui.views.text_filter import is_match
 
@@ -142,6 +143,7 @@ class Table(DataTable[Text]):
             for column, cell, old in zip(self.ordered_columns, cells, self.get_row_at(number), strict=True):
                 if cell != old:
                     self.update_cell(key, column.key, cell)
+                    clear_table_caches(self)
 
     def _replace_rows(self, rows: Sequence[Row]) -> None:
         cursor_row, current = self._saved_cursor or (self.cursor_row, self.selected_key)

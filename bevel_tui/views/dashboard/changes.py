@@ -6,8 +6,8 @@ bevel-tui's own runs, repairs and probes do to releases, Jobs and pods is not ne
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Iterator, Mapping
+from collections import OrderedDict, deque
+from collections.abc import Container, Iterator, Mapping
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.configuration.descriptions import list_configuration_rows
@@ -23,6 +23,8 @@ from bevel_tui.views.time_formats import format_period
 
 #: The maximum number of changes to keep
 _KEPT = 500
+#: The maximum number of causes, and of settings, that are remembered as reported
+_KEPT_KEYS = 1000
 #: These findings repeat the entries for the state and for manual changes.
 _TOLD_OTHERWISE = (OUTAGE, "CHANGED", "LEDGER-CHANGED")
 #: These findings already say what was changed.
@@ -38,15 +40,35 @@ class ChangeEntry(NamedTuple):
     time: float = 0.0
 
 
+class _RecentKeys:
+    """A set that forgets the keys that were not asked for in the longest time, because an incident can last for days."""
+
+    def __init__(self) -> None:
+        self._keys: OrderedDict[str, None] = OrderedDict()
+
+    def __contains__(self, key: str) -> bool:
+        if key in self._keys:
+            self._keys.move_to_end(key)
+        return key in self._keys
+
+    def add(self, *keys: str) -> None:
+        self._keys.update(dict.fromkeys(keys))
+        while len(self._keys) > _KEPT_KEYS:
+            self._keys.popitem(last=False)
+
+    def keep_only(self, keys: Container[str]) -> None:
+        self._keys = OrderedDict.fromkeys(key for key in self._keys if key in keys)
+
+
 class ChangeHistory:
     """Collects `entries` in the order in which they were noticed."""
 
     def __init__(self) -> None:
         self.entries: deque[ChangeEntry] = deque(maxlen=_KEPT)
         self._situations: Mapping[str, Situation] = {}
-        self._reported_roots: set[str] = set()
+        self._reported_roots = _RecentKeys()
         self._reported_nodes: set[str] = set()
-        self._reported_settings: set[str] = set()
+        self._reported_settings = _RecentKeys()
         self._manual_changes: dict[ScreenSubject, tuple[str, ...]] = {}
 
     def record(
@@ -66,9 +88,8 @@ class ChangeHistory:
             for state, text in _compare_states(current, previous):
                 entries.append(ChangeEntry(ScreenSubject("", "Ledger", None, name), state, label + text))
         if not any(situation.onset for situation in situations.values()):  # findings come and go during an incident
-            self._reported_roots &= {
-                root.id for one in situations.values() for chain in one.chains for root in chain.roots
-            }
+            chains = (chain for one in situations.values() for chain in one.chains)
+            self._reported_roots.keep_only({root.id for chain in chains for root in chain.roots})
         self._situations = situations
         self.entries.extend(entry._replace(time=entry.time or snapshot.taken) for entry in entries)
 
@@ -89,7 +110,8 @@ class ChangeHistory:
                     time = convert_time(snapshot, cluster.cluster, parse_time(change.when))
                     if subject not in told:
                         yield ChangeEntry(subject, "info", text, time or 0.0)
-        if all(situation.state.name == "running" for situation in situations.values()):
+        is_healthy = all(situation.state.name == "running" for situation in situations.values())
+        if is_healthy or len(self._manual_changes) > _KEPT_KEYS:
             self._manual_changes = {subject: self._manual_changes[subject] for subject in present}
 
     def _list_configuration_changes(self, snapshot: Snapshot) -> Iterator[ChangeEntry]:
@@ -106,7 +128,7 @@ class ChangeHistory:
             ]
             is_expected = chain.links[0].state in ("info", "waiting")
             if roots and not is_expected and (roots[0].cluster, roots[0].namespace) != repairing:
-                self._reported_roots.update(root.id for root in roots)
+                self._reported_roots.add(*(root.id for root in roots))
                 state = "failed" if roots[0].severity == "error" else "warning"
                 yield ChangeEntry(roots[0], state, chain.links[0].sentence)
 

@@ -19,6 +19,8 @@ from bevel_tui.views.situation.model import MarkedNode, Onset, Outage, Situation
 LONGEST_GAP = 60.0
 #: a smaller difference between clocks, in seconds, is noise that would make the times jump
 _SKEW_ERROR = 2.0
+#: more than the pulse can draw; the Changes tab remembers earlier outages
+_KEPT_OUTAGES = 50
 
 
 def convert_time(snapshot: Snapshot, cluster_name: str, time: float | None) -> float | None:
@@ -75,7 +77,7 @@ def add_periods(current: Situation, previous: Situation | None, snapshot: Snapsh
     return replace(
         current,
         onset=onset,
-        outages=tuple(outages),
+        outages=tuple(outages[-_KEPT_OUTAGES:]),
         worked_at=now if is_checked and is_working else previous.worked_at,
         healthy_at=now if is_checked and state.name == "running" else previous.healthy_at,
     )
