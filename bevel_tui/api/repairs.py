@@ -16,7 +16,7 @@ def list_repairs(snapshot: Snapshot, about: Subject, kubeconfig: str | None = No
     A deployment and undoing manual changes both reapply a release, so only one of them is offered: the deployment if
     the finding asks for it, and otherwise the undo, which leaves the other releases alone.
     """
-    from bevel_tui.operations.watch.repair_actions import offer_actions, offer_deployment
+    from bevel_tui.operations.watch.repair_actions import offer_actions
     from bevel_tui.records.findings import Finding
 
     actions = list(offer_actions(snapshot, about.cluster, about.kind, about.namespace, about.name, kubeconfig))
@@ -24,14 +24,23 @@ def list_repairs(snapshot: Snapshot, about: Subject, kubeconfig: str | None = No
     if isinstance(about, Finding) and _needs_deployment(about):
         actions = [action for action in actions if action.kind != "put-back"]
         if "retry-release" not in kinds:
-            actions = [*offer_deployment(snapshot, about.cluster, about.namespace, kubeconfig), *actions]
-        if about.kind == "Setting":  # it has no namespace that would tell the cluster's networks apart
-            actions = [action for action in actions if action.network == about.name.partition("/")[0]]
+            actions = [*_offer_deployment(snapshot, about, kubeconfig), *actions]
     elif "put-back" in kinds:
         actions = [action for action in actions if action.kind != "retry-release"]
     if isinstance(about, Finding):
         actions.sort(key=lambda action: not is_fix(action, about))
     return tuple(actions)
+
+
+def _offer_deployment(snapshot: Snapshot, finding: Finding, kubeconfig: str | None) -> list[Action]:
+    from bevel_tui.diagnosis.rules.ledger_settings import find_setting_network
+    from bevel_tui.operations.watch.repair_actions import offer_deployment
+
+    for network in snapshot.networks:
+        if network.name == find_setting_network(finding):  # any of its clusters leads to the network
+            actions = offer_deployment(snapshot, next(iter(network.clusters), ""), None, kubeconfig)
+            return [action for action in actions if action.network == network.name]
+    return offer_deployment(snapshot, finding.cluster, finding.namespace, kubeconfig)
 
 
 def is_fix(action: Action, finding: Finding) -> bool:

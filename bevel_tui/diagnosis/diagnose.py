@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from operator import is_
 
+from bevel_tui.diagnosis.causes.change_symptoms import add_symptoms
 from bevel_tui.diagnosis.causes.circumstances import list_circumstance_finders
 from bevel_tui.diagnosis.causes.identical_changes import merge_identical_changes
 from bevel_tui.diagnosis.causes.more_evidence import add_evidence
@@ -44,7 +45,7 @@ def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
     """
     drafts = add_evidence(snapshot, find_problems(snapshot))
     findings = (finish_finding(draft, find_access(snapshot, draft.cluster, kubeconfig), snapshot) for draft in drafts)
-    return Diagnosis(findings=tuple(findings))
+    return add_symptoms(Diagnosis(findings=tuple(findings)))
 
 
 def find_problems(snapshot: Snapshot) -> list[FindingDraft]:

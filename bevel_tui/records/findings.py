@@ -42,6 +42,9 @@ class Facts:
     is_image_changed: bool = False
     #: the manual change that the finding is about, as a clause with the values, the author and the time
     change: str = ""
+    #: what that change has broken, as the sentence and the code of its direct consequence; views lead with it
+    symptom: str = ""
+    symptom_code: str = ""
     #: when that change was made, in seconds since the epoch
     changed_at: float | None = None
     #: the other objects with the same change, each as cluster, kind, namespace and name

@@ -6,7 +6,7 @@ column. The row ``here`` is this machine.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 
 from bevel_tui.reachability.check_kind import FAMILY_UNTESTED
 from bevel_tui.records.checks import CATEGORIES, CheckResult, CheckStatus
@@ -28,9 +28,17 @@ def place(result: CheckResult) -> tuple[int, int, str, str, str]:
     return (category, chain, result.id, result.target, result.vantage)
 
 
+def rank_clusters(results: Sequence[CheckResult], *, first: Iterable[str] = ()) -> dict[str, int]:
+    """Return the position of each cluster and origin. Runs and watches list their results in the preset's order."""
+    names = dict.fromkeys((*first, *(result.cluster for result in results), *(result.vantage for result in results)))
+    return {name: number for number, name in enumerate(names)}
+
+
 def ordered(results: Iterable[CheckResult]) -> list[CheckResult]:
     """Sort results by cluster, then in the order in which a connection is made."""
-    return sorted(results, key=lambda result: (result.cluster, place(result)))
+    results = list(results)
+    order = rank_clusters(results)
+    return sorted(results, key=lambda result: (order[result.cluster], place(result)))
 
 
 def about(result: CheckResult) -> str:

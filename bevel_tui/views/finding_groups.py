@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.rules.ledger_settings import LEDGER_CHANGED, LEDGER_SETTING
 from bevel_tui.diagnosis.rules.manual_changes import summarize_changes
+from bevel_tui.diagnosis.short_findings import split_cause
 from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.problem import Problem
@@ -111,9 +112,23 @@ def summarize_cause(group: Sequence[Finding]) -> str:
     """Return a clause that names a group's cause and location, such as ``a Service is missing (peer0 in west)``."""
     if group[0].code == "WL-ZERO" and _is_about_nodes(group):
         return clean(f"{_name_nodes(group)} {'was' if len(group) == 1 else 'were'} scaled to 0")
-    title = name_cause(group[0]).removesuffix(".")
-    clause = title if title.startswith(_PROPER_NAMES) else title[:1].lower() + title[1:]
-    return f"{clause} ({describe_locations(group)})"
+    return f"{_continue_sentence(name_cause(group[0]))} ({describe_locations(group)})"
+
+
+def state_cause(finding: Finding) -> str:
+    """Return one sentence for a list of causes. For a manual change, it says what has broken and where."""
+    facts = finding.facts
+    if not facts.symptom:
+        return split_cause(finding)[0]
+    if facts.node:
+        return f"{describe_locations([finding])}: {_continue_sentence(name_cause(finding))}."
+    is_located = finding.trace is not None  # the cause of a failed request names its cluster
+    return facts.symptom if is_located else f"In {finding.cluster}: {facts.symptom}"
+
+
+def _continue_sentence(title: str) -> str:
+    title = title.removesuffix(".")
+    return title if title.startswith(_PROPER_NAMES) else title[:1].lower() + title[1:]
 
 
 def describe_locations(group: Sequence[Finding]) -> str:
@@ -123,10 +138,10 @@ def describe_locations(group: Sequence[Finding]) -> str:
     if _is_about_nodes(group):
         return clean(f"{_name_nodes(group)} in {clusters}")
     if len(group) > 1:
-        return clean(f"{plural(len(group), 'place')} in {clusters}")
+        return clean(" in ".join(filter(None, (plural(len(group), "place"), clusters))))
     if connection := name_connection(first.name):
         return clean(connection)
-    if first.kind == "Ledger":
+    if first.kind == "Ledger" or not first.cluster:
         return clean(first.name)
     name = first.namespace if is_lost_organization(first) else first.facts.deleted_object or first.name
     return clean(first.cluster if name in (None, "", first.cluster) else f"{name} in {first.cluster}")

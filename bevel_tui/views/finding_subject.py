@@ -24,6 +24,11 @@ def name_subject(finding: Finding) -> str:
     return "Lost organization" if is_lost_organization(finding) else f"{finding.kind} {finding.name}"
 
 
+def locate_subject(finding: Finding) -> str:
+    """Return what a finding is about, with its cluster if it has one."""
+    return f"{name_subject(finding)} in {finding.cluster}" if finding.cluster else name_subject(finding)
+
+
 def name_cause(finding: Finding) -> str:
     """Return a title for a finding's cause, short enough for a list row."""
     if finding.code == "HELM-GONE":  # this code's own title is generic, because it covers every kind
@@ -32,7 +37,7 @@ def name_cause(finding: Finding) -> str:
         return "Scaled to 0"
     if is_traced_cause(finding):
         return TRACED_TITLE
-    entry = BY_CODE.get(finding.code)
+    entry = BY_CODE.get(finding.facts.symptom_code or finding.code)
     return clean(entry.title if entry is not None else finding.cause)
 
 

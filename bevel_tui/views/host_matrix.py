@@ -63,7 +63,8 @@ def join_origins(rows_by_origin: RowsByOrigin) -> list[MatrixRow]:
         for row in host_rows:
             results.setdefault(row.key if row.host else (*row.key, origin), {})[origin] = row
     rows = [MatrixRow(key, next(iter(cells.values())).host, (cells,)) for key, cells in results.items()]
-    return sorted(rows, key=lambda row: (_rank_state(row.worst.state), row.worst.cluster))
+    order = list(dict.fromkeys(row.worst.cluster for row in rows))
+    return sorted(rows, key=lambda row: (_rank_state(row.worst.state), order.index(row.worst.cluster)))
 
 
 def filter_rows(rows: Sequence[MatrixRow], pattern: str) -> list[MatrixRow]:

@@ -17,7 +17,7 @@ from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.reachability.protocols.streams import FailureKind
 from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
 from bevel_tui.records.snapshot import LedgerMetrics
-from bevel_tui.views.checks import CELL, about, place
+from bevel_tui.views.checks import CELL, about, place, rank_clusters
 
 HERE = "here"
 #: cell states in addition to the check statuses: the result is pending, or the check does not apply to the hostname
@@ -144,8 +144,9 @@ def list_rows_by_origin(
     arrives.
     """
     awaited = planned if is_running else ()
+    order = rank_clusters(checks, first=(HERE, *(cluster for cluster, _ in planned)))
     by_origin: dict[str, list[CheckResult]] = {HERE: []} if awaited else {}
-    for check in sorted(checks, key=lambda check: (check.vantage != HERE, check.vantage, check.cluster, place(check))):
+    for check in sorted(checks, key=lambda check: (order[check.vantage], order[check.cluster], place(check))):
         if check.id != "ledger-works" and check.code != FAMILY_UNTESTED:
             by_origin.setdefault(check.vantage, []).append(check)
     rows_by_origin: dict[str, list[HostRow]] = {}
@@ -155,7 +156,7 @@ def list_rows_by_origin(
         else:
             local_rows = {row.key: row for row in rows_by_origin.get(HERE, ())}
             rows = [_complete_pod_row(row, local_rows.get(row.key), results) for row in _list_pod_rows(results)]
-        rows_by_origin[origin] = _sort_rows([*rows, *_list_other_problems(results, rows)])
+        rows_by_origin[origin] = _sort_rows([*rows, *_list_other_problems(results, rows)], order)
     return rows_by_origin
 
 
@@ -164,7 +165,7 @@ def _add_awaited_rows(rows: Sequence[HostRow], awaited: Collection[tuple[str, st
     return [*rows, *(HostRow(*key, PENDING, "", ("skipped",) * len(STAGES)) for key in awaited if key not in started)]
 
 
-def _sort_rows(rows: Sequence[HostRow]) -> list[HostRow]:
+def _sort_rows(rows: Sequence[HostRow], order: Mapping[str, int]) -> list[HostRow]:
     def rank(state: str) -> int:
         return {"failed": 0, "warning": 1}.get(state, 2)
 
@@ -172,7 +173,9 @@ def _sort_rows(rows: Sequence[HostRow]) -> list[HostRow]:
     for row in rows:
         cluster_ranks[row.cluster] = min(rank(row.state), cluster_ranks.get(row.cluster, 2))
     # sorting by reversed labels keeps an organization's hostnames together
-    return sorted(rows, key=lambda r: (cluster_ranks[r.cluster], r.cluster, rank(r.state), r.host.split(".")[::-1]))
+    return sorted(
+        rows, key=lambda r: (cluster_ranks[r.cluster], order[r.cluster], rank(r.state), r.host.split(".")[::-1])
+    )
 
 
 def _list_other_problems(checks: Sequence[CheckResult], rows: Sequence[HostRow]) -> list[HostRow]:
@@ -245,6 +248,8 @@ def _evaluate_stages(checks: Sequence[CheckResult], is_running: bool) -> tuple[s
     )
     if route == "ok" and PENDING in (dns, tcp, tls):  # the columns fill from left to right
         route = PENDING
+    elif route == "ok" and "failed" in (dns, tcp):  # the route's objects are fine, but no request got that far
+        route = "skipped"
     return dns, tcp, tls, route
 
 

@@ -255,9 +255,9 @@ class _Columns:
 
 
 def draw_stages(row: HostRow, canvas: Canvas) -> Iterator[Span]:
-    """Draw the stages of one connection in a line, followed by its result and duration."""
+    """Draw the tested stages of one connection in a line, followed by its result and duration."""
     for title, state in zip(STAGES, row.stages, strict=True):
-        if state:
+        if state not in (host_rows.UNUSED, "skipped"):
             yield f"{title} ", ""
             yield f"{_get_stage_sign(state, canvas)}  ", style(_SHOWN_AS.get(state, state))
     yield row.answer, style(row.state) if is_bad(row.state) else ""
@@ -323,9 +323,11 @@ def explain_path(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
 def _draw_links(row: HostRow, canvas: Canvas) -> Iterator[Line]:
     for check_id, label in _LINKS.items():
         for check in (check for check in row.checks if check.id == check_id):
-            if (check_id, check.status) == ("route-object", "ok") and row.stages[-1] == "failed":
-                continue  # the table shows that the route failed, and the next line explains why
-            summary = "not checked" if check.status == "skipped" else check.summary
+            if label == "Route" and check.status == "ok" and row.stages[-1] in ("failed", "skipped"):
+                continue  # the request did not reach the route, or another line explains why the route failed
+            if check.status == "skipped":
+                continue
+            summary = check.summary
             if (check_id, check.status) == ("dns-resolves", "ok") and row.addresses:
                 summary = f"resolves to {' '.join(row.addresses)}"
             sign = (f"{_get_stage_sign(check.status, canvas)} ", style(check.status))

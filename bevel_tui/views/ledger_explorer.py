@@ -17,8 +17,9 @@ from bevel_tui.views.time_formats import duration, time_of_day
 KEPT = 2000
 #: a node counts as lagging once it is this many blocks behind, because new blocks take a moment to propagate
 BEHIND = 3
-#: the window over which activity is averaged, in seconds
-_WINDOW = 600.0
+#: activity is averaged over the shortest of these periods, in seconds, that has enough blocks
+_WINDOWS = (30.0, 120.0, 600.0)
+_ENOUGH_BLOCKS = 10
 _VERDICTS = {True: "applied", False: "invalid", None: "unknown"}
 
 
@@ -98,7 +99,10 @@ class LedgerView:
         return clean(_name_block(newest) + age + self._describe_rates(now))
 
     def _describe_rates(self, now: float) -> str:
-        recent = [block for block in self.blocks if block.time is not None and now - block.time <= _WINDOW]
+        for window in _WINDOWS:
+            recent = [block for block in self.blocks if block.time is not None and now - block.time <= window]
+            if len(recent) >= _ENOUGH_BLOCKS:
+                break
         if len(recent) < 2:
             return ""
         seconds = max(now - min(block.time or now for block in recent), 1.0)

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.evaluate import NETWORK_FACT
+from bevel_tui.diagnosis.rules.ledger_settings import find_setting_network
 from bevel_tui.diagnosis.rules.manual_changes import find_release_namespace
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -51,7 +52,7 @@ def _select_findings(
 ) -> Diagnosis:
     kept_ids: set[str] = set()
     for finding in diagnosis.findings:
-        if finding.kind == "Setting" and finding.name.partition("/")[0] != name:  # a setting has no namespace
+        if find_setting_network(finding) not in ("", name):
             continue
         if (finding.cluster, finding.namespace) not in other_places and not _is_about(finding, other_hosts):
             kept_ids.update(cause.id for cause in diagnosis.chain(finding))

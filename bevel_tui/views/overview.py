@@ -186,8 +186,7 @@ def _build_cluster_row(
     stopped: Container[str],
     unfinished: Container[str],
 ) -> ClusterRow:
-    # A ledger's setting is filed under the network's first cluster, which has nothing to do with it.
-    findings = [finding for finding in findings if finding.cluster == cluster.cluster and finding.kind != "Setting"]
+    findings = [finding for finding in findings if finding.cluster == cluster.cluster]
     rows = []
     for place in places(snapshot, cluster.cluster):
         row = _build_organization_row(snapshot, cluster, place, findings)

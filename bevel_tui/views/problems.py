@@ -64,7 +64,7 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
     place = _describe_location(finding) if place is None else place
     cause, *details = split_cause(finding)
     return Problem(
-        cause,
+        finding.facts.symptom or cause,
         finding.remedy,
         code=finding.code,
         severity=finding.severity,
@@ -173,7 +173,7 @@ def list_paragraphs(
         prompt = margin + (labels.reading if problem.effect == "reads" else labels.command)
         paragraphs.append(Paragraph(((prompt, "dim"), (problem.command, "cyan")), len(prompt), is_command=True))
     if evidence:
-        paragraphs += [Paragraph(((f"{margin}| {fact}", "dim"),), indent + 2) for fact in problem.evidence]
+        paragraphs += [Paragraph(((f"{margin}| {fact}", "dim"),), indent + 2) for fact in _list_evidence(problem)]
     return paragraphs
 
 
@@ -185,11 +185,18 @@ def has_separate_command(problem: Problem) -> bool:
 def _list_trace_paragraphs(problem: Problem, label: str, *, unicode: bool) -> list[Paragraph]:
     if problem.trace is None:
         return []
-    from bevel_tui.views.trace import describe_untested, draw_hops
+    from bevel_tui.views.trace import draw_hops
 
-    hang = len(label)
-    hops = Paragraph(((label, "dim"), *draw_hops(problem.trace, unicode=unicode)), hang)
-    return [hops, *(Paragraph(((" " * hang + line, "dim"),), hang) for line in describe_untested(problem.trace))]
+    hops = draw_hops(problem.trace, unicode=unicode)
+    return [Paragraph(((label, "dim"), *hops), len(label))] if hops else []
+
+
+def _list_evidence(problem: Problem) -> list[str]:
+    if problem.trace is None:
+        return list(problem.evidence)
+    from bevel_tui.views.trace import describe_working_hops
+
+    return [*problem.evidence, *describe_working_hops(problem.trace)]
 
 
 def _describe_affected(problem: Problem) -> str:

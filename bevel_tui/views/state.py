@@ -366,7 +366,8 @@ class RunView:
         return domains.setdefault(event.domain, DnsView(event.step, since=event.time))
 
     def _record_finding(self, event: events.FindingRaised) -> None:
-        self._ensure_cluster(event.finding.cluster)
+        if event.finding.cluster:
+            self._ensure_cluster(event.finding.cluster)
         if event.step is not None:
             self._ensure_step(event.step, cluster=event.finding.cluster).add_finding(event)
         findings = {(step, finding.id): (step, finding) for step, finding in self.findings}

@@ -232,7 +232,7 @@ def test_a_change_and_an_open_vote_name_their_voters():
 def test_a_validator_that_was_voted_out_differs_from_the_preset():
     snapshot = observe(make_blocks(OURS[:5]))
     (difference,) = describe_chain(snapshot, snapshot.networks[0].name).differences
-    assert difference.change.new == "without mill/validator-mill-2"
+    assert difference.change.new == "do not include mill/validator-mill-2"
 
 
 def list_suspects(peers, **fields):

@@ -102,11 +102,16 @@ def test_the_cause_is_at_the_failing_hop_nearest_to_the_node(trace, stop, cause)
     assert (find_stop(trace), explain_trace(trace).cause) == (stop, cause)
 
 
-@pytest.mark.parametrize(("outcome", "mark"), [("certificate", "✓"), ("silent", "-")])
-def test_the_path_marks_only_the_faulty_hop_as_failed(outcome, mark):
+@pytest.mark.parametrize(
+    ("outcome", "path"),
+    [
+        ("certificate", "DNS ✓ → 203.0.113.7:443 ✓ → node port 30443 ✓ → gateway ✓ → peer0 ✗"),
+        ("silent", "DNS ✓ → peer0 ✗"),
+    ],
+)
+def test_the_path_marks_only_the_faulty_hop_as_failed_and_omits_hops_without_a_result(outcome, path):
     trace = make_trace(outcome, [here(outcome)], [gateway(outcome)], pod=[node(outcome)])
-    path = strip_styles(draw_hops(attach_trace(FAILURE, trace, "west").trace))
-    assert path == f"DNS ✓  203.0.113.7:443 {mark}  node port 30443 {mark}  gateway {mark}  Service ?  peer0 ✗"
+    assert strip_styles(draw_hops(attach_trace(FAILURE, trace, "west").trace)) == path
 
 
 def test_untested_hops_keep_the_checks_own_remedy():
@@ -118,11 +123,12 @@ def test_a_stored_trace_shows_its_hops_and_the_forwarding_rule():
     result = attach_trace(FAILURE, make_trace("not-tls", [here("ok")], WORKING), "west")
     stored = CheckResult.model_validate_json(result.model_dump_json())
     assert stored == result
-    assert format_problem(from_check(stored)).splitlines()[:3] == [
+    assert format_problem(from_check(stored)).splitlines()[:2] == [
         "The gateway in west responds on its node port, but its public address 203.0.113.7:443 fails the TLS handshake.",
-        "  path:   DNS ✓  203.0.113.7:443 ✗  node port 30443 ✓  gateway ✓  Service ?  peer0 ✓",
-        "          Service not tested: no pod",
+        "  path:   DNS ✓ → 203.0.113.7:443 ✗ → peer0 (not reached)",
     ]
+    evidence = format_problem(from_check(stored), evidence=True).splitlines()[-1]
+    assert evidence == "  | node port 30443, gateway and peer0 respond when tested directly"
     assert stored.remedy == (
         "Your router or load balancer must forward 203.0.113.7:443 to port 30443 on west-1 (10.0.0.1), where the gateway "
         "runs. Connections must be passed through as plain TCP, without TLS termination or a PROXY header."

@@ -96,10 +96,10 @@ def test_an_open_outage_grows_only_while_it_is_confirmed(state: str, ending: str
 
 def test_a_channel_without_blocks_is_idle_only_while_it_works_and_is_sampled() -> None:
     readings = read_still(0, 40)
-    assert draw_chain(readings, 40)[0] == f"Transactions  {'▁' * 40}  idle"
-    assert draw_chain(readings, 40, state="down")[0].endswith("  down")
-    assert draw_chain(readings, 40, facts=PulseChainFacts(is_working=False))[0].endswith("  0 tx/s")
-    assert draw_chain(readings, 60)[0].endswith("·  unknown")
+    assert draw_chain(readings, 40) == [f"Transactions  {'▁' * 40}  idle, block 0"]
+    assert draw_chain(readings, 40, state="down")[0].endswith("  down, block 0")
+    assert draw_chain(readings, 40, facts=PulseChainFacts(is_working=False))[0].endswith("  0 tx/s, block 0")
+    assert "·  unknown" in draw_chain(readings, 60)[0]
 
 
 def test_a_backlog_after_a_repair_does_not_flatten_the_chart() -> None:

@@ -52,7 +52,7 @@ def test_a_rollback_takes_back_an_addition():
 def test_a_short_list_keeps_removals_and_claims_no_deletion_that_did_not_happen():
     view = play_run((PEER, PEER, REMOVAL), {"peer": "ok", "join": "ok"})
     assert list(map(strip_styles, draw_run_changes(view, Canvas(80), most=0))) == [
-        "Changed    2 added, 1 not started",
+        "Changes    2 added, 1 not started",
         "  - bank/peer2  in east  not started",
         "  and 2 more: bevel-tui report",
     ]

@@ -106,7 +106,8 @@ def check_history(snapshot, diagnosis, situations, headline):
     history = ChangeHistory()
     history.record(snapshot, situations)
     entries = list(history.entries)
-    states = [entry.state for entry in entries if not entry.about.cluster and entry.state not in ("running", "info")]
+    own = [entry for entry in entries if entry.about.kind == "Ledger" and not entry.about.cluster]
+    states = [entry.state for entry in own if entry.state not in ("running", "info")]
     assert states == ["failed"] * ("DOWN" in headline) + ["warning"] * ("DEGRADED" in headline)
     history.record(snapshot, evaluate_situations(snapshot, diagnosis, situations))
     assert list(history.entries) == entries

@@ -65,10 +65,11 @@ def text(
     printer.line(f"Checks: {format_check_counts(results)}{note}{'' if wide else '; -o wide lists each check'}")
 
 
-def print_reachability(printer: TextStream, results: Sequence[CheckResult]) -> None:
+def print_reachability(printer: TextStream, results: Sequence[CheckResult], *, has_cause: bool = False) -> None:
     """Print the overall result, the ledger's status, the hostname table and the first few problems.
 
-    If the checks ran from several places, the table shows the first place from which a check failed.
+    If the checks ran from several places, the table shows the first place from which a check failed. `has_cause`
+    means that the caller has already explained why the ledger fails.
     """
     canvas = Canvas(printer.width - 1 if printer.width else 79, unicode=printer.unicode)
     rows_by_origin = list_rows_by_origin(results)
@@ -79,9 +80,8 @@ def print_reachability(printer: TextStream, results: Sequence[CheckResult]) -> N
     print_ledger_line(printer, results)
     for line in table:
         printer.line(*line)
-    _print_problems(
-        printer, host_table.list_check_problems(results), canvas, _AVAILABLE_LINES - len(answer) - len(table)
-    )
+    problems = host_table.list_check_problems(one for one in results if not (has_cause and one.id == "ledger-works"))
+    _print_problems(printer, problems, canvas, _AVAILABLE_LINES - len(answer) - len(table))
 
 
 def _print_problems(printer: TextStream, problems: Sequence[Problem], canvas: Canvas, room: int) -> None:

@@ -16,7 +16,7 @@ from bevel_tui.records.checks import CheckResult, name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
-from bevel_tui.views.finding_subject import name_cause, name_subject
+from bevel_tui.views.finding_subject import locate_subject, name_cause
 from bevel_tui.views.problems import list_paragraphs
 from bevel_tui.views.state_labels import few, plural
 
@@ -76,14 +76,14 @@ def _choose_explained(groups: Sequence[list[Finding]]) -> list[list[Finding]]:
     by_code: dict[str, list[Finding]] = {}
     for group in groups:
         if group[0].severity == groups[0][0].severity:
-            by_code.setdefault(group[0].code, group)
+            by_code.setdefault(group[0].facts.symptom_code or group[0].code, group)
     return list(by_code.values())[:_MAX_EXPLAINED]
 
 
 def _print_consequences(printer: TextStream, consequences: Sequence[Finding]) -> None:
     arrow = "└" if printer.unicode else "-"
     for group in group_by_cause(consequences):
-        subjects = few([name_connection(each.name) or f"{name_subject(each)} in {each.cluster}" for each in group])
+        subjects = few([name_connection(each.name) or locate_subject(each) for each in group])
         printer.line(f"   {arrow} {group[0].code} {subjects}: {get_short_cause(group[0])}", hang=5)
 
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import dataclasses
 import json
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 
 from bevel_tui.cli.output.diagnosis import print_causes
 from bevel_tui.cli.output.ledger_line import describe_ledgers, print_ledger_line
@@ -16,21 +16,21 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.node_losses import list_node_losses
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
-from bevel_tui.diagnosis.short_findings import split_cause
-from bevel_tui.network.fatal_losses import describe_losses
+from bevel_tui.network.fatal_losses import FatalLoss, describe_losses
 from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
-from bevel_tui.views.finding_groups import describe_harmless_changes, group_by_cause
+from bevel_tui.views.finding_groups import describe_harmless_changes, group_by_cause, state_cause
 from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, evaluate_networks, has_failed_checks
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview
 from bevel_tui.views.state_labels import few, plural
 
 JSON_VERSION = 1
+_MAX_CAUSES = 3
 
 _REPEAT_CHECKS = NextAction("Deploy", "deploy", "The last deployment's checks failed. To repeat them")
 _LIST_RECORDS = NextAction("List", "dns", "To see the records")
@@ -93,12 +93,21 @@ def _print_network(
     print_ledger_line(printer, list_ledger_lines(snapshot))
     _print_causes(printer, diagnosis, "Warning" if state.name == "running" else "Cause")
     _print_changes(printer, snapshot, diagnosis)
-    losses = list_node_losses(snapshot, network)
-    if losses:
-        count = f"{len(losses)} Kubernetes nodes are single points of failure; -o wide lists them"
-        if len(losses) == 1:
-            count = "a Kubernetes node is a single point of failure; -o wide shows it"
-        printer.line(("Risk", "bold"), "    ", describe_losses(losses) if wide else count, hang=8)
+    _print_risks(printer, list_node_losses(snapshot, network), wide=wide)
+
+
+def _print_risks(printer: TextStream, losses: Sequence[FatalLoss], *, wide: bool) -> None:
+    """Print the single points of failure. Those that only cost one organization its access need `wide`."""
+    shared = [loss for loss in losses if any(service.kind != "access" for service in loss.services)]
+    if losses and wide:
+        sentence = describe_losses(losses)
+    elif len(shared) > 1:
+        sentence = f"{len(shared)} Kubernetes nodes are single points of failure; -o wide lists them"
+    elif shared:
+        sentence = "a Kubernetes node is a single point of failure; -o wide shows it"
+    else:
+        return
+    printer.line(("Risk", "bold"), "    ", sentence, hang=8)
 
 
 def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState, remark: str = "") -> None:
@@ -115,13 +124,16 @@ def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState
 
 
 def _print_causes(printer: TextStream, diagnosis: Diagnosis, label: str = "Cause") -> None:
-    """Print the first root cause on one line, so that an error state never appears without an explanation."""
+    """Print the first root cause and further errors on one line each, so that no fault hides behind another."""
     groups = group_by_cause(diagnosis.roots)
-    if groups:
-        first = groups[0][0]
-        sign = printer.sign(first.severity)
-        more = f" ({plural(len(groups) - 1, 'more problem')})" if groups[1:] else ""
-        printer.line((label, "bold"), " " * (8 - len(label)), sign, f"{split_cause(first)[0]}{more}", hang=10)
+    others = [group for group in groups[1:] if group[0].severity == "error"]
+    shown = [*groups[:1], *others][:_MAX_CAUSES]
+    hidden = len(groups) - len(shown)
+    for group in shown:
+        heading = label if group is shown[0] else ""
+        more = f" ({plural(hidden, 'more problem')})" if hidden and group is shown[-1] else ""
+        sentence = f"{state_cause(group[0])}{more}"
+        printer.line((heading, "bold"), " " * (8 - len(heading)), printer.sign(group[0].severity), sentence, hang=10)
 
 
 def _print_changes(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis) -> None:

@@ -15,6 +15,7 @@ from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.address_access import describe_access
 from bevel_tui.views.checks import cells
+from bevel_tui.views.deployment.check_causes import list_check_causes
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_problems import list_run_problems, list_step_problems
 from bevel_tui.views.deployment.run_progress import count_steps, summarize_result
@@ -126,7 +127,7 @@ def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -
     _print_missing_records(printer, view)
     if any(check.status == "failed" for check in view.checks):
         printer.line("")
-        checks.print_reachability(printer, view.checks)
+        checks.print_reachability(printer, view.checks, has_cause=bool(list_check_causes(view)))
 
 
 def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinished) -> None:

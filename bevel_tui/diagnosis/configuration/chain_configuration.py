@@ -78,7 +78,7 @@ def _count_validators(addresses: Sequence[str]) -> str:
 def _describe_difference(network: Network, unlisted: Mapping[str, str]) -> PresetDifference:
     rules = platform(network.platform.type).checks().validator_rules
     listed = join_names(list(unlisted.values()), most=3)
-    change = SettingChange(VALIDATORS, "validators", f"with {listed}", f"without {listed}", ("order",))
+    change = SettingChange(VALIDATORS, "validators", None, f"do not include {listed}", ("order",))
     if rules is not None and rules.can_vote_back(network):
         return PresetDifference(change)
     return PresetDifference(change, _VOTE_BACK.format(addresses=join_names(list(unlisted), most=3)))

@@ -66,7 +66,13 @@ def describe_setting(setting: SettingChange) -> str:
 
 def describe_differences(differences: Sequence[SettingChange]) -> str:
     """Describe settings that differ from the preset, for example ``batch timeout 500m instead of 500ms``."""
-    return _join_clauses([f"{one.label} {one.new or 'none'} instead of {one.old or 'none'}" for one in differences])
+    return _join_clauses([_describe_difference(difference) for difference in differences])
+
+
+def _describe_difference(difference: SettingChange) -> str:
+    if difference.old is None:  # the new value says it all, as in "validators do not include bank/validator-1"
+        return f"{difference.label} {difference.new}"
+    return f"{difference.label} {difference.new or 'none'} instead of {difference.old or 'none'}"
 
 
 def _join_clauses(clauses: Sequence[str]) -> str:

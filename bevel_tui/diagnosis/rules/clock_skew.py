@@ -41,7 +41,7 @@ def report_wrong_clocks(snapshot: Snapshot) -> Iterator[FindingDraft]:
 
 def _report_own_clock(majority: ClockGroup) -> FindingDraft:
     clusters = join_names(majority.clusters, most=3)
-    return ClusterItem(majority.clusters[0], OWN_CLOCK, "", "this machine").report(
+    return ClusterItem("", OWN_CLOCK, "", "this machine").report(
         SKEW,
         f"This machine's clock is {_describe_offset(-majority.offset)} the clocks in {clusters}, which agree.",
         "Synchronize this machine's clock with NTP. Until then, the nodes may reject the certificates that it creates, and "

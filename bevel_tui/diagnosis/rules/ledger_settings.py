@@ -18,13 +18,15 @@ from bevel_tui.diagnosis.configuration.descriptions import (
 from bevel_tui.diagnosis.configuration.suspect_settings import SuspectSettings, list_suspect_settings
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.records.commands import bevel_tui_command
-from bevel_tui.records.findings import Facts, FindingDraft
+from bevel_tui.records.findings import AnyFinding, Facts, FindingDraft
 from bevel_tui.records.ledger_configuration import AffectedStage
 from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 LEDGER_CHANGED = "LEDGER-CHANGED"
 LEDGER_SETTING = "LEDGER-SETTING"
+#: the kind of these findings. A setting lies in no cluster, and its name starts with that of its network
+SETTING = "Setting"
 _MANUAL_PAGE = "docs/reference/ledger-configuration.md"
 _UNDO = f"Undo the change with the ledger's own tools ({_MANUAL_PAGE})."
 
@@ -57,6 +59,11 @@ def list_configuration_suspects(
         if suspect.can_explain(stages, channel, contract, organization) and not is_too_late:
             ids.append(_report_suspect(snapshot, network, suspect).id)
     return ids
+
+
+def find_setting_network(finding: AnyFinding) -> str:
+    """Return the name of the network whose setting a finding is about, or an empty string for other findings."""
+    return finding.name.partition("/")[0] if finding.kind == SETTING else ""
 
 
 def summarize_differences(snapshot: Snapshot, network: NetworkFacts | None = None) -> str:
@@ -93,7 +100,7 @@ def _report_suspect(snapshot: Snapshot, network: NetworkFacts, suspect: SuspectS
     evidence = [f"changed: {describe_setting(one)}" for one in (suspect.change.settings if suspect.change else ())]
     evidence += [f"on the ledger: {describe_differences([one.change])}" for one in suspect.differences]
     name = "/".join(filter(None, (network.name, suspect.channels[0], suspect.contract, suspect.field)))
-    item = ClusterItem(next(iter(network.clusters), ""), "Setting", "", name)
+    item = ClusterItem("", SETTING, "", name)
     return item.report(
         LEDGER_SETTING if suspect.blocking else LEDGER_CHANGED,
         " ".join((f"{problem} ({clause})." if clause else f"{problem}.", *reasons)),

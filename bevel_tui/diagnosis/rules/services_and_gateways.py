@@ -73,8 +73,8 @@ def report_missing_endpoints(snapshot: ClusterSnapshot, pending: Pending) -> Ite
 def _report_unserved_service(snapshot: ClusterSnapshot, service: KubeService) -> Iterator[FindingDraft]:
     pods = find_service_pods(snapshot, service)
     changes = (service.created_at, *(pod.condition("Ready").changed_at for pod in pods))
+    labels = ", ".join(f"{key}={value}" for key, value in sorted(service.selector.items()))
     if not pods and not _selects_workload(snapshot, service.namespace, service.selector):
-        labels = ", ".join(f"{key}={value}" for key, value in sorted(service.selector.items()))
         yield locate(snapshot, "Service", service).report(
             "SVC-SELECTOR",
             f"Service {service.name} does not select any pods ({labels}).",
@@ -87,7 +87,7 @@ def _report_unserved_service(snapshot: ClusterSnapshot, service: KubeService) ->
             f"Service {service.name} has no ready endpoint.",
             "Check its pods.",
             command=kubectl(service.namespace, f"get endpointslices -l kubernetes.io/service-name={service.name}"),
-            evidence=[f"pod {pod.name} is {pod.phase}, not ready" for pod in pods[:3]] or ("there are no pods",),
+            evidence=[f"pod {pod.name} is {pod.phase}, not ready" for pod in pods[:3]] or (f"no pod has {labels}",),
             blames=[identify_object("Pod", pod) for pod in pods],
         )
 

@@ -47,11 +47,14 @@ class CheckResultStore:
         self._last_deploying[network] = self._clock()
 
     def all(self, snapshot: Snapshot) -> tuple[CheckResult, ...]:
-        """Return all results. Failures and warnings that are stale according to `snapshot` are marked as skipped, with
-        a reason.
+        """Return all results, in the order of the snapshot's clusters.
+
+        Failures and warnings that are stale according to `snapshot` are marked as skipped, with a reason.
         """
         current_results = []
-        for (network, _), (began, results) in self._rounds.items():
+        order = {cluster.cluster: number for number, cluster in enumerate(snapshot.clusters)}
+        rounds = sorted(self._rounds.items(), key=lambda item: order.get(item[0][1], len(order)))
+        for (network, _), (began, results) in rounds:
             # networks can share a cluster, and some results would not otherwise show which network they belong to
             for stored in results:
                 result = _tag_with_network(stored, network) if len(snapshot.networks) > 1 else stored

@@ -19,7 +19,7 @@ from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
-from bevel_tui.views.finding_subject import is_traced_cause, name_cause, name_subject
+from bevel_tui.views.finding_subject import is_traced_cause, locate_subject, name_cause, name_subject
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.state_labels import Line, clean, glyph, style
@@ -113,4 +113,5 @@ def _draw_list(title: str, items: list[str], canvas: Canvas) -> list[Line]:
 
 
 def _locate(finding: Finding) -> str:
-    return name_connection(finding.name) or f"{name_subject(finding)} in {finding.namespace or finding.cluster}"
+    subject = f"{name_subject(finding)} in {finding.namespace}" if finding.namespace else locate_subject(finding)
+    return name_connection(finding.name) or subject

@@ -155,13 +155,8 @@ class IncidentTab(Horizontal):
         if is_wide:
             self._draw_side(row, is_cut=is_cut)
             lines += _indent(self._draw_recent_changes(Canvas(canvas.width, story.size.height - len(lines))))
-        else:
-            evidence = _indent([(), *draw_evidence(row.chain, row.link, canvas, is_cut=is_cut)])
-            room = story.size.height - len(lines)
-            if row.link.role != "cause" or len(evidence) <= room:
-                lines += evidence
-            elif room >= 3:  # Enter shows all of a cause's evidence
-                lines += [*evidence[: room - 1], Canvas(story.room).fit(*evidence[room - 1], (" …", "dim"))]
+        elif row.link.role != "cause" or not row.chain.roots:  # Enter shows the evidence for a cause
+            lines += _indent([(), *draw_evidence(row.chain, row.link, canvas, is_cut=is_cut)])
         story.show(lines)
 
     def select_first_cause(self) -> None:
@@ -192,7 +187,24 @@ class IncidentTab(Horizontal):
                 if is_unfolded and is_fix_shown and row.link is row.chain.links[-1]:
                     lines += [*gap, *fix, *(gap if row is not self._rows[-1] else ())]
             if len(lines) + (0 if is_fix_shown else len(gap) + len(fix)) <= height:
-                break
+                return lines
+        last_cause = [row for row in self._rows if row.link.role == "cause" and not row.chain.is_warning][-1:]
+        if any(number >= height for row in last_cause for number in self._list_lines(row)):
+            return self._draw_causes_first(selected, fix if is_fix_shown else [], canvas)
+        return lines
+
+    def _draw_causes_first(self, selected: IncidentRow, fix: list[Line], canvas: Canvas) -> list[Line]:
+        """List all causes before the selected one's effects and fix, which would push the others out of sight."""
+        causes = [row for row in self._rows if row.link.role == "cause" and not row.chain.is_warning]
+        effects = [row for row in self._rows if row.link.role != "cause" and row.chain is selected.chain]
+        warnings = [row for row in self._rows if row.link.role == "cause" and row.chain.is_warning]
+        lines: list[Line] = []
+        self._rows_by_line = {}
+        for row in (*causes, *effects):
+            self._add_row(lines, row, Canvas(canvas.width, 1))
+        lines += fix
+        for row in warnings:
+            self._add_row(lines, row, Canvas(canvas.width, 1))
         return lines
 
     def _add_row(self, lines: list[Line], row: IncidentRow, canvas: Canvas) -> None:
@@ -202,7 +214,8 @@ class IncidentTab(Horizontal):
         if link.role == "cause" and row.situation and len(self._source.situations) > 1:
             link = replace(link, sentence=f"{row.situation.network}: {link.sentence}")
         cursor = ("▌ " if row is self.selected else "  ", "cyan")
-        for line in draw_link(link, row.chain.links.index(row.link), now, canvas):
+        is_unfolded = self.selected is not None and row.chain is self.selected.chain
+        for line in draw_link(link, row.chain.links.index(row.link), now, canvas, shows_change=is_unfolded):
             self._rows_by_line[len(lines)] = row
             lines.append((cursor, *line))
 

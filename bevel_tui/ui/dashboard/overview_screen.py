@@ -47,6 +47,7 @@ from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
+from bevel_tui.ui.widgets.tabs import TabChosen
 from bevel_tui.views.dashboard.changes import ChangeEntry
 from bevel_tui.views.dashboard.node_rows import NodeRow
 from bevel_tui.views.dashboard.place_details import index_places
@@ -273,6 +274,9 @@ class DashboardScreen(NetworkScreen):
         else:
             self._tabs.choose_tab(name)
 
+    def on_tab_chosen(self, event: TabChosen) -> None:
+        self.action_tab(list(TABS)[event.index])
+
     def follow_findings(self) -> None:
         """Switch tabs automatically again as findings come and go, even if the user has chosen a tab."""
         self._tabs.forget_choice()
@@ -437,7 +441,6 @@ class DashboardScreen(NetworkScreen):
         """Yield "Go to" entries for the tabs and pages, then for clusters, organizations, findings and objects."""
         for tab, title in TABS.items():
             yield PaletteCommand(title, "tab", partial(self.action_tab, tab))
-        yield PaletteCommand("Reachability", "page with the checks of hostnames", partial(self.action_tab, "checks"))
         yield PaletteCommand("Map", "clusters and organizations", partial(self.action_tab, "places"))
         for action, title in {"ledger": "Ledger", "connect": "Connection data", "adopt": "Adopt a network"}.items():
             if self.check_action(action, ()):

@@ -20,14 +20,15 @@ from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.place_panel import PlacePanel
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.textual_internals import get_mapped_key
-from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
+from bevel_tui.ui.widgets.tabs import TabbedBox
 from bevel_tui.views.situation.model import CausalChain
 from bevel_tui.views.state_labels import glyph, plural
 from bevel_tui.views.time_formats import duration
 
-#: Tab titles by widget ID
+#: Tab titles by widget ID. Reachability needs the room of the map, so it is a screen that repeats these titles.
 TABS = {
     "findings": "Incident",
+    "checks": "Reachability",
     "nodes": "Nodes",
     "timeline": "Changes",
 }
@@ -61,6 +62,25 @@ def describe_check_ages(source: SnapshotSource) -> str:
     return ", ".join(f"{label} {_format_age(age)}" for label, age in ages.items() if age is not None)
 
 
+def list_tab_titles(source: SnapshotSource, snapshot: Snapshot) -> dict[str, str]:
+    """Return `TABS` with the badges for causes and for failed or missing checks."""
+    titles = dict(TABS)
+    titles["findings"] += _count_chains([chain for _, chain in source.list_chains()])
+    if not source.has_nodes:
+        return titles
+    if any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks):
+        titles["checks"] += f" {glyph('failed')}"
+    elif any(row.note for row in source.overview.clusters):
+        titles["checks"] += f" {glyph('unknown')}"
+    return titles
+
+
+def get_place_key(widget: Widget, place: str) -> str:
+    """Return the key that goes to a tab or to the map."""
+    binding = next(binding for binding in PLACE_KEYS if binding.action == f"tab('{place}')")
+    return get_mapped_key(widget.app, binding)
+
+
 class OverviewTabs(TabbedBox):
     """The tabbed panel below the network map."""
 
@@ -73,8 +93,7 @@ class OverviewTabs(TabbedBox):
         self.current = "findings"
         self._is_chosen = False
         self._titles_by_tab = dict(TABS)
-        self._checks_mark = ""
-        self._footnote: tuple[object, ...] = ()
+        self._ages: str | None = None
         #: Whether the details of the map's selection cover the current tab
         self.is_showing_place = False
 
@@ -93,20 +112,12 @@ class OverviewTabs(TabbedBox):
         self.query_one(PlacePanel).draw()
         self.query_one(NodesTab).draw()
         self.query_one(ChangesTab).draw()
-        has_failed = any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks)
-        titles = self._titles_by_tab = dict(TABS)
-        titles["findings"] += _count_chains([chain for _, chain in self._source.list_chains()])
-        mark = "unknown" if any(row.note for row in self._source.overview.clusters) else ""
-        self._checks_mark = ("failed" if has_failed else mark) if self._source.has_nodes else ""
+        self._titles_by_tab = list_tab_titles(self._source, snapshot)
         self._draw_titles()
 
     def _draw_titles(self) -> None:
         active = None if self.is_showing_place else list(TABS).index(self.current)
-        self.show_tabs(list(self._titles_by_tab.values()), active, [self._get_key(tab) for tab in TABS])
-
-    def _get_key(self, place: str) -> str:
-        binding = next(binding for binding in PLACE_KEYS if binding.action == f"tab('{place}')")
-        return get_mapped_key(self.app, binding)
+        self.show_tabs(list(self._titles_by_tab.values()), active, [get_place_key(self, tab) for tab in TABS])
 
     def show_place(self, *, is_shown: bool) -> None:
         """Cover the current tab with the details of the map's selection, or uncover it."""
@@ -122,24 +133,13 @@ class OverviewTabs(TabbedBox):
         self.query_one(IncidentTab).follow_log()
 
     def draw_footnote(self) -> None:
-        """Show links to the map and the reachability screen, followed by the age of the checks."""
+        """Show a link to the map, followed by the age of the checks."""
         ages = describe_check_ages(self._source)
-        if self._footnote == (ages, self._checks_mark):
-            return
-        self._footnote = (ages, self._checks_mark)
-        self.border_subtitle = Content.assemble(
-            self._draw_link("places", "Map"),
-            "  ",
-            self._draw_link("checks", "Reachability"),
-            (f" {glyph(self._checks_mark)}", "bold $error" if self._checks_mark == "failed" else "$warning")
-            if self._checks_mark
-            else "",
-            f" · {ages}" if ages else "",
-        )
-
-    def _draw_link(self, place: str, title: str) -> Content:
-        label = Content(f"{self._get_key(place)} {title}".lstrip())
-        return label.stylize(Style.from_meta({"@click": f"screen.tab('{place}')"}))
+        if self._ages != ages:
+            self._ages = ages
+            label = Content(f"{get_place_key(self, 'places')} Map".lstrip())
+            link = label.stylize(Style.from_meta({"@click": "screen.tab('places')"}))
+            self.border_subtitle = Content.assemble(link, f" · {ages}" if ages else "")
 
     def choose_tab(self, name: str) -> None:
         """Show and focus the tab that the user chose."""
@@ -170,6 +170,3 @@ class OverviewTabs(TabbedBox):
             self.show_place(is_shown=False)
         widgets = self.query_one(f"#{self.current}").walk_children(Widget, with_self=True)
         self.screen.set_focus(next((widget for widget in widgets if widget.can_focus and widget.display), None))
-
-    def on_tab_chosen(self, event: TabChosen) -> None:
-        self.choose_tab(list(TABS)[event.index])

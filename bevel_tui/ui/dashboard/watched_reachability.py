@@ -15,11 +15,12 @@ from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.network_screen import NETWORK_KEYS, NetworkScreen
-from bevel_tui.ui.dashboard.overview_tabs import PLACE_KEYS, describe_check_ages
+from bevel_tui.ui.dashboard.overview_tabs import PLACE_KEYS, TABS, describe_check_ages, get_place_key, list_tab_titles
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.deployment.reachability_screen import ReachabilityScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.ui.widgets.tabs import TabChosen
 from bevel_tui.views.dashboard.node_rows import list_node_rows
 from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.host_rows import HostRow
@@ -59,6 +60,9 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
         nodes = list_node_rows(snapshot, self.source.overview, self.source.situations)
         self._workloads_by_host = {each.host: node.workload for node in nodes for each in node.endpoints if each.host}
         self.show_checks(snapshot.checks)
+        titles = list(list_tab_titles(self.source, snapshot).values())
+        keys = [get_place_key(self, tab) for tab in TABS]
+        self.query_one(ReachabilityPanel).show_tabs(titles, list(TABS).index("checks"), keys)
 
     def draw_answer(self, canvas: Canvas, state: str, sentence: str) -> list[Line]:
         """Keep the dashboard's headline above the summary, because the ledger's last check may be older than it."""
@@ -110,6 +114,9 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
             command = row.problem.command if row.problem is not None else None
             texts = [text for text in (row.host, command) if text] or [row.answer]
             self.app.push_screen(CopyDialog(*((text, text) for text in texts)))
+
+    def on_tab_chosen(self, event: TabChosen) -> None:
+        self.action_tab(list(TABS)[event.index])
 
     def action_tab(self, name: str) -> None:
         if name != "checks":

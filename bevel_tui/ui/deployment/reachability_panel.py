@@ -16,8 +16,9 @@ from textual.strip import Strip
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.ui.deployment.check_screen import CheckScreen
-from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.ui.widgets.tabs import TabbedLines
 from bevel_tui.views import host_matrix
+from bevel_tui.views.checks import rank_clusters
 from bevel_tui.views.host_matrix import MatrixColumns, MatrixRow
 from bevel_tui.views.host_rows import HERE, HostRow, is_bad, list_rows_by_origin
 from bevel_tui.views.state_labels import Line
@@ -27,7 +28,7 @@ from bevel_tui.views.text_width import Canvas
 _MIN_TALL_HEIGHT = 22
 
 
-class ReachabilityPanel(Lines):
+class ReachabilityPanel(TabbedLines):
     """Shows check results by hostname and origin. The first failure is selected until the user picks a cell."""
 
     help_text = (
@@ -89,8 +90,9 @@ class ReachabilityPanel(Lines):
             self._source = (tuple(checks), is_running)
             self.rows_by_origin = list_rows_by_origin(checks, is_running=is_running, planned=planned)
             self._hosts = host_matrix.join_origins(self.rows_by_origin)
-            origins = {*self.rows_by_origin, *(cluster for cluster, _ in planned if is_running)}
-            self._origins = sorted(origins, key=lambda origin: (origin != HERE, origin))
+            awaited = [cluster for cluster, _ in planned if is_running]
+            order = rank_clusters(checks, first=(HERE, *awaited))
+            self._origins = sorted({*self.rows_by_origin, *awaited}, key=order.__getitem__)
             self._update_rows()
 
     def toggle_problems(self) -> None:

@@ -13,7 +13,7 @@ from bevel_tui.views.situation.model import CausalChain, ChainLink, QuorumMeter,
 from bevel_tui.views.state_labels import Line, Span, glyph, style
 from bevel_tui.views.text_width import Canvas, command, measure, wrap, wrap_briefly, wrap_fact
 from bevel_tui.views.time_formats import format_moment, format_period
-from bevel_tui.views.trace import describe_untested, draw_hops
+from bevel_tui.views.trace import describe_working_hops, draw_hops
 
 _MEMBER_SIGNS: dict[Answer, Span] = {"yes": ("● ", "green"), "no": ("✗ ", "bold red"), "unknown": ("? ", "yellow")}
 _AT_RISK_SIGN: Span = ("! ", "yellow")
@@ -67,8 +67,11 @@ def _draw_count(meter: QuorumMeter, places: int) -> Line:
     return (*signs, (padding, ""), (text, "bold red" if meter.answer == "no" else ""))
 
 
-def draw_link(link: ChainLink, depth: int, now: float | None, canvas: Canvas) -> list[Line]:
-    """Draw a link in at most `canvas.height` lines. If `now` is None, there is no column for the time."""
+def draw_link(link: ChainLink, depth: int, now: float | None, canvas: Canvas, *, shows_change: bool) -> list[Line]:
+    """Draw a link in at most `canvas.height` lines, and its manual change in fewer.
+
+    If `now` is None, there is no column for the time.
+    """
     spans: list[Span] = []
     if now is not None:
         spans.append(((format_moment(link.time, now) if link.time else "").ljust(_TIME_WIDTH), "dim"))
@@ -77,7 +80,11 @@ def draw_link(link: ChainLink, depth: int, now: float | None, canvas: Canvas) ->
     else:
         spans += [(glyph(link.state), style(link.state)), (" ", "")]
     emphasis = {"cause": "bold", "outcome": style(link.state)}.get(link.role, "")
-    return wrap_briefly(canvas, *spans, (link.sentence, emphasis), hang=measure(spans))
+    hang = measure(spans)
+    lines = wrap_briefly(canvas, *spans, (link.sentence, emphasis), hang=hang)
+    if link.change and shows_change and canvas.height > 1:
+        lines += wrap_briefly(Canvas(canvas.width, canvas.height - 1), " " * hang, link.change, hang=hang)
+    return lines
 
 
 def draw_fix(fix: Problem, action: Sequence[tuple[str, str]], copy_key: str, canvas: Canvas) -> list[Line]:
@@ -124,15 +131,15 @@ def draw_rule(title: str, canvas: Canvas, note: str = "") -> Line:
 def draw_evidence(chain: CausalChain, link: ChainLink, canvas: Canvas, *, is_cut: bool) -> list[Line]:
     """Draw what a link is based on. `is_cut` means that the chain could not show its whole sentence.
 
-    The evidence for a cause includes what it did to the nodes.
+    The evidence for a cause includes what it did to the nodes, unless a traced path already shows that.
     """
     lines = [draw_rule("Evidence", canvas, link.finding.code if link.finding else "")]
     if link.trace is not None:
         lines += wrap(canvas, *draw_hops(link.trace, unicode=canvas.unicode))
-        lines += _draw_facts(describe_untested(link.trace), canvas)
-    lines += wrap_fact(canvas, "· ", link.sentence if is_cut else "")
+        lines += _draw_facts(describe_working_hops(link.trace), canvas)
+    lines += wrap_fact(canvas, "· ", link.text if is_cut else "")
     facts = list(link.evidence)
-    if link.role == "cause":
+    if link.role == "cause" and link.trace is None:
         facts += (fact for other in chain.links if other.role == "node" for fact in other.evidence)
     return lines + _draw_facts(dict.fromkeys(facts), canvas)
 

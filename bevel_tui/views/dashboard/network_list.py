@@ -84,7 +84,7 @@ def _summarize(facts: NetworkFacts, situation: Situation, snapshot: Snapshot, di
     own_clusters = tuple(cluster for cluster in snapshot.clusters if cluster.cluster in facts.clusters)
     snapshot = replace(snapshot, clusters=own_clusters)
     rows = overview(snapshot, diagnosis, unfinished=list_unfinished({facts.name: state}))
-    problems = [root for root in diagnosis.roots if root.severity != "info" and root.cluster in facts.clusters]
+    problems = [root for root in diagnosis.roots if root.severity != "info" and root.cluster in ("", *facts.clusters)]
     title = PLATFORMS[facts.platform].title if facts.platform in PLATFORMS else facts.platform
     nodes = list_node_rows(snapshot, rows, {facts.name: situation}) if state.has_nodes else []
     return NetworkSummary(

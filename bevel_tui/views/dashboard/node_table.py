@@ -1,6 +1,6 @@
 """Lay out the dashboard's node table, and describe the selected node.
 
-Restarts, CPU, memory and certificate expiry fit in 80 columns. A wider terminal adds the other columns.
+Restarts, CPU, memory and certificate expiry fit in 80 columns, unless the names are long. A wider terminal adds the other columns.
 """
 
 from __future__ import annotations
@@ -23,12 +23,23 @@ from bevel_tui.views.time_formats import format_time_left
 #: the title of the CPU chart, which is read together with the column before it
 _TREND = " "
 #: columns that are added in this order while there is room
-_OPTIONAL_COLUMNS = ("Block", "Cluster", _TREND, "Peers", "Age", "Version", "Kubernetes node")
+_OPTIONAL_COLUMNS = (
+    "Restarts",
+    "CPU",
+    "Memory",
+    "Cert",
+    "Block",
+    "Cluster",
+    _TREND,
+    "Peers",
+    "Age",
+    "Version",
+    "Kubernetes node",
+)
 _NUMBER_COLUMNS = frozenset({"Block", "Peers", "Restarts", "CPU", "Memory", "Cert", "Age"})
 _MISSING = ("-", "dim")
 #: blocks by which nodes that are read a moment apart may differ
 _SYNC_TOLERANCE = 2
-_ROOM_FOR_FULL_NAMES = 100
 _CELL_PADDING = 2
 
 
@@ -77,16 +88,15 @@ def _is_in_sync(row: NodeRow, snapshot: Snapshot) -> bool:
     return bool(own_figures) and row.condition.state == "ok"
 
 
-def name_node(row: NodeRow, *, is_short: bool = False) -> str:
-    """Return a name such as ``carrier/peer0``. A short one leaves out an organization that the release is named after."""
-    organization = row.organization.place.organization
-    return row.name if is_short and f"-{organization}-" in f"-{row.name}-" else f"{organization}/{row.name}"
+def name_node(row: NodeRow) -> str:
+    """Return a name such as ``carrier/peer0``, as in findings and in the Ledger line."""
+    return f"{row.organization.place.organization}/{row.name}"
 
 
 def draw_columns(nodes: Sequence[NodeVitals], room: int) -> dict[str, list[Line]]:
     """Return the cells of each column by its title. Columns without any value are left out."""
     has_networks = len({node.row.organization.place.network for node in nodes}) > 1
-    rows = [_make_cells(node, has_networks=has_networks, is_narrow=room < _ROOM_FOR_FULL_NAMES) for node in nodes]
+    rows = [_make_cells(node, has_networks=has_networks) for node in nodes]
     columns = {}
     for title in rows[0] if rows else ():
         cells = [row[title] for row in rows]
@@ -110,7 +120,7 @@ def _choose_titles(columns: Mapping[str, Sequence[Line]], room: int) -> set[str]
     return chosen
 
 
-def _make_cells(node: NodeVitals, *, has_networks: bool, is_narrow: bool) -> dict[str, Line]:
+def _make_cells(node: NodeVitals, *, has_networks: bool) -> dict[str, Line]:
     row, usage, certificate, is_in_sync = node
     height = _MISSING if row.height is None else (f"{row.height:,}", "")
     place = row.organization.place
@@ -134,7 +144,7 @@ def _make_cells(node: NodeVitals, *, has_networks: bool, is_narrow: bool) -> dic
     name = (
         (glyph(row.mark), style(row.mark)),
         (" ", ""),
-        (name_node(row, is_short=is_narrow), "bold" if state in ("failed", "warning") else ""),
+        (name_node(row), "bold" if state in ("failed", "warning") else ""),
     )
     return {"  Node": name, **{title: (span,) for title, span in spans.items()}}
 

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from bevel_tui.records.chain_reading import ChainKey
 from bevel_tui.views.dashboard.pulse_chains import PulseChainFacts
-from bevel_tui.views.dashboard.pulse_history import Counted, PulseHistory
+from bevel_tui.views.dashboard.pulse_history import KEPT_SECONDS, Counted, PulseHistory
 from bevel_tui.views.network_state import StateName
 from bevel_tui.views.situation.model import Outage
 from bevel_tui.views.state_labels import Line, Span
@@ -62,6 +62,13 @@ class ChainPulse(NamedTuple):
         """Whether the network is down now, and this chain with it."""
         return self.state == "down" and not any(self.key.channel in outage.spared for outage in self.outages[-1:])
 
+    def is_idle(self, now: float) -> bool:
+        """Return whether the charts would be flat, because the history has neither traffic nor an outage."""
+        if any(outage.end is None or now - outage.last_seen < KEPT_SECONDS for outage in self.own_outages):
+            return False
+        amounts = (one.transactions if self.has_transactions else one.blocks for one in self.history.intervals)
+        return not any(amounts)
+
     def find_end(self, outage: Outage) -> float | None:
         """Return until when the ledger is known to have been down, or None if it is down now."""
         return None if outage.end is None and self.state == "down" else outage.last_seen
@@ -92,13 +99,19 @@ class _TimeAxis(NamedTuple):
 
 
 def draw_pulse(chains: Sequence[ChainPulse], now: float, canvas: Canvas) -> list[Line]:
-    """Draw at most `canvas.height` lines. A single chain gets two charts, and several chains get one each."""
+    """Draw at most `canvas.height` lines. A single chain gets two charts, and several chains get one each.
+
+    While all chains are idle, each gets only one line.
+    """
     if not chains:
         return []
     if all(chain.facts.obstacle and not chain.history.intervals for chain in chains):
         height = chains[0].facts.height if len(chains) == 1 else None
         label = "No pulse" if height is None else f"Block {height:,}"
         return [canvas.fit(f"{label}  ", (chains[0].facts.obstacle, "dim"))]
+    if all(chain.is_idle(now) for chain in chains):
+        idle_height = 1 if len(chains) == 1 else len(chains) + 1
+        canvas = Canvas(canvas.width, min(canvas.height, idle_height))
     if len(chains) > 1:
         return _draw_several(chains, now, canvas)
     chain = chains[0]

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import list_exposures
 from bevel_tui.views.finding_groups import describe_harmless_changes
 from bevel_tui.views.network_state import RESUME
@@ -37,6 +38,8 @@ def draw_states(
         if is_brief and state.name == "down" and state.reason:
             sentence = state.reason
             reason = ""
+        elif reason and (places := _locate_faults(situation)):
+            reason = f": {places}"
         line = (badge, (f"  {label}{sentence}", "bold"), (reason, ""))
         note = f"{menu_key} {RESUME.label}" if menu_key and state.action == RESUME else _count_nodes(situation)
         room = canvas.width - measure(line)
@@ -45,6 +48,15 @@ def draw_states(
         else:
             lines += wrap_briefly(canvas, *line, hang=len(badge[0]) + 2 if canvas.width >= _WIDE else 1)
     return lines
+
+
+def _locate_faults(situation: Situation) -> str:
+    """Name the clusters of several faults. The reason for the state would be about only one of them."""
+    roots = [chain.roots[0] for chain in situation.causes if chain.roots]
+    clusters = dict.fromkeys(root.cluster for root in roots)
+    if len(roots) < 2 or "" in clusters:
+        return ""
+    return f"{len(roots)} faults in {join_names(clusters, most=3)}"
 
 
 def _describe_duration(situation: Situation, now: float) -> str:

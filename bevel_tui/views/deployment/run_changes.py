@@ -30,7 +30,7 @@ def draw_run_changes(view: RunView, canvas: Canvas, *, most: int | None = None) 
     shown = [pair for number, pair in enumerate(rows) if most is None or number < most or pair[0].sign == "-"]
     if len(shown) == len(rows) - 1:  # the hint would take as much space as the row
         shown = rows
-    lines: list[Line] = [(("Changed    ", "bold"), (count_rows(rows), "")), *draw_rows(shown, canvas)]
+    lines: list[Line] = [(("Changes    ", "bold"), (count_rows(rows), "")), *draw_rows(shown, canvas)]
     if len(shown) < len(rows):
         lines.append(((f"  and {len(rows) - len(shown)} more: bevel-tui report", "dim"),))
     return lines

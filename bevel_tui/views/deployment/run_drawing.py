@@ -5,11 +5,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence, Set
 from dataclasses import replace
+from typing import NamedTuple
 
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.views.checks import find_links
+from bevel_tui.views.deployment.check_causes import find_release_step, list_check_causes
 from bevel_tui.views.deployment.run_problems import list_wrong_records
 from bevel_tui.views.deployment.run_topics import CHECKS, CLUSTER, DNS, GATEWAY, RunTopic, assign_topics, order_titles
 from bevel_tui.views.drawing import (
@@ -35,6 +37,24 @@ _SHARED_PARTS = {"dns": DNS, "gateway": GATEWAY, "connection": GATEWAY}
 _CLUSTER_NOTES = {"running": "starting", "ok": "running locally"}
 
 
+class _RunFaults(NamedTuple):
+    """Where the causes of failed checks lie: the clusters, their (cluster, topic) pairs, and the IDs of steps."""
+
+    clusters: Set[str] = frozenset()
+    topics: Set[tuple[str, str]] = frozenset()
+    steps: Set[str] = frozenset()
+
+
+def _locate_faults(view: RunView, topics: Mapping[str, RunTopic]) -> _RunFaults:
+    problems = _list_host_problems(view.checks)
+    causes = list_check_causes(view)
+    steps = list(filter(None, (find_release_step(view, finding) for finding in causes)))
+    failed_topics = {(name, title) for name in view.clusters for title in _find_failed_topics(problems, name)}
+    failed_topics |= {(step.cluster, topics[step.id].title) for step in steps}
+    clusters = {finding.cluster for finding in causes if finding.cluster} | {name for name, _ in failed_topics}
+    return _RunFaults(clusters, failed_topics, {step.id for step in steps})
+
+
 def describe_run(view: RunView, *, with_topics: bool = True, step_states: Mapping[str, str] | None = None) -> Drawing:
     """Return a drawing of the network at the run's current progress.
 
@@ -42,13 +62,15 @@ def describe_run(view: RunView, *, with_topics: bool = True, step_states: Mappin
     """
     topics = assign_topics(view)
     titles = order_titles(view, topics) if with_topics else ()
+    faults = _locate_faults(view, topics) if titles else _RunFaults()
     clusters = [
         _describe_cluster(
-            view, cluster, _list_phases(view, cluster, topics, titles) if titles else None, step_states or {}
+            view, cluster, _list_phases(view, cluster, topics, titles, faults) if titles else None, step_states or {}
         )
         for cluster in view.clusters.values()
         if cluster.name
     ]
+    clusters = [replace(box, state="failed") if box.name in faults.clusters else box for box in clusters]
     links = find_links([*view.checks, *(attempt.result for attempt in view.list_failing_links())])
     return Drawing(tuple(clusters), links, topics=titles, fills_width=with_topics)
 
@@ -119,26 +141,31 @@ def _list_nodes(view: RunView, organization: OrganizationView, step_states: Mapp
 
 
 def _list_phases(
-    view: RunView, cluster: ClusterProgress, topics: Mapping[str, RunTopic], titles: Sequence[str]
+    view: RunView, cluster: ClusterProgress, topics: Mapping[str, RunTopic], titles: Sequence[str], faults: _RunFaults
 ) -> list[Phase]:
     phases = []
-    failed_topics = _find_failed_topics(_list_host_problems(view.checks), cluster.name)
     for title in titles:
         steps = [step for step in cluster.steps if topics[step.id].title == title]
         # a preparatory step is shown only while it is running or after it has failed
         shown = [step for step in steps if topics[step.id].is_counted or step.is_current]
         counted = [step for step in steps if topics[step.id].is_counted]
-        if counted:
-            phase = _describe_topic(view, cluster, title, counted, _combine_states(view, shown))
-            phases.append(phase._replace(state="failed") if title in failed_topics else phase)
+        if not counted:
+            continue
+        phase = _describe_topic(view, cluster, title, counted, _combine_states(view, shown), faults.steps)
+        if (cluster.name, title) in faults.topics:
+            phase = phase._replace(state="failed")
+        elif (title, phase.state) == (CHECKS, "failed") and faults.clusters and cluster.name not in faults.clusters:
+            phase = phase._replace(state=AFFECTED)
+        phases.append(phase)
     return phases
 
 
 def _describe_topic(
-    view: RunView, cluster: ClusterProgress, title: str, steps: Sequence[StepView], state: str
+    view: RunView, cluster: ClusterProgress, title: str, steps: Sequence[StepView], state: str, faulty_ids: Set[str]
 ) -> Phase:
-    nodes = tuple(DrawnNode(title, _evaluate_node(view, step)) for step in steps if step.is_node)
-    done = sum(_evaluate_step(view, step) in DONE for step in steps)
+    node_states = ["failed" if step.id in faulty_ids else _evaluate_node(view, step) for step in steps if step.is_node]
+    nodes = tuple(DrawnNode(title, node_state) for node_state in node_states)
+    done = sum(_evaluate_step(view, step) in DONE and step.id not in faulty_ids for step in steps)
     if view.command == "destroy":
         return Phase(title, state, "removed" if state == "ok" else f"{done} of {len(steps)} removed", nodes)
     if title == CHECKS:

@@ -11,7 +11,8 @@ from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import DnsChange, DnsWaiting
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.checks import ledger
+from bevel_tui.views.checks import choose_ledger_state, ledger
+from bevel_tui.views.deployment.check_causes import list_check_causes
 from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.finding_normalization import normalize_sentence
 from bevel_tui.views.host_table import list_check_problems
@@ -43,7 +44,7 @@ def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[L
     Return no lines if the user has nothing to do.
     """
     titled = [*(("", problem) for problem in list_run_problems(view)), *list_failed_checks(view)[:3]]
-    lines: list[Line] = []
+    lines = _draw_impact(view, canvas)
     for title, problem in titled:
         lines += draw_problem_frame(problem, canvas, evidence=len(titled) == 1 and canvas.height > TALL, title=title)
     by_actor: dict[str, list[DnsWaiting]] = {}  # one frame for each party that creates records
@@ -54,10 +55,19 @@ def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[L
     return lines
 
 
+def _draw_impact(view: RunView, canvas: Canvas) -> list[Line]:
+    """Draw the Ledger line above the causes of a run that waits for a retry. A finished run has it in its result."""
+    line = ledger(view.checks)
+    if view.finished is not None or line is None or line.status != "failed" or not list_check_causes(view):
+        return []
+    return wrap(canvas, canvas.sign(choose_ledger_state(line)), f"Ledger {line.summary}")
+
+
 def list_step_problems(step: StepView) -> list[Problem]:
     """Return a step's findings as problems, plus the reason for its failure if no finding explains it."""
     place = qualify_step_name(step)
-    problems = [from_finding(finding, place) for finding in _select_findings(step)]
+    # A check is only where a fault has shown, so its findings keep their own location.
+    problems = [from_finding(finding, None if step.kind == "check" else place) for finding in _select_findings(step)]
     is_explained = any(finding.severity == "error" or finding.cause == step.reason for finding in step.findings)
     if step.state in BAD and not is_explained:
         remedy = step.remedy or (_CONTINUE if step.state == "timed-out" else "")
@@ -118,21 +128,23 @@ def list_failed_checks(view: RunView) -> list[tuple[str, Problem]]:
     retried = [attempt.result for attempt in view.list_failing_links()]
     repeated = {(check.id, check.target, check.vantage) for check in retried}
     checks = [check for check in view.checks if (check.id, check.target, check.vantage) not in repeated]
-    problems = _explain_checks([check for check in checks if view.finished is not None or check.status == "failed"])
+    checks = [check for check in checks if view.finished is not None or check.status == "failed"]
+    problems = _explain_checks(checks, has_cause=bool(list_check_causes(view)))
     titled = [(_CHECK_TITLES[problem.severity], problem) for problem in problems]
     for problem in list_check_problems(retried):
         titled.append(("Retrying a failed check", replace(problem, severity="warning")))
     return titled
 
 
-def _explain_checks(checks: Sequence[CheckResult]) -> list[Problem]:
+def _explain_checks(checks: Sequence[CheckResult], *, has_cause: bool) -> list[Problem]:
     """Return the problems behind the checks.
 
-    A failed ``ledger-works`` check is included only if no other check has failed.
+    A failed ``ledger-works`` check is included only if no other check has failed, and no cause is known.
     """
     problems = list_check_problems(check for check in checks if check.id != "ledger-works")
     line = ledger(checks)
-    if line is not None and line.status == "failed" and all(problem.severity != "error" for problem in problems):
+    is_explained = has_cause or any(problem.severity == "error" for problem in problems)
+    if line is not None and line.status == "failed" and not is_explained:
         problems.insert(0, replace(from_check(line), cause=f"Ledger {line.summary}", places=()))
     return problems
 

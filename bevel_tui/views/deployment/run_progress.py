@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from datetime import tzinfo
 
 from bevel_tui.records.effects import OTHERS_STAY
+from bevel_tui.records.errors import Code
 from bevel_tui.records.events import DATA_KEPT, NOTHING_INSTALLED, RunFinished
 from bevel_tui.views.deployment.run_topics import describe_work
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
@@ -57,6 +58,8 @@ def summarize_result(view: RunView, finished: RunFinished, *, names_network: boo
     if refused(finished):
         if finished.outcome == "interrupted":
             return state, f"Interrupted. {subject} was not changed."
+        if finished.code == Code.DESTRUCTIVE_CHANGE:  # a refusal says itself that nothing was changed
+            return state, f"{subject} could not be {done}."
         return state, f"{subject} could not be {done}. Nothing was changed."
     if finished.outcome == "ok" and view.command == "destroy":
         kept = view.count_kept_releases()

@@ -126,7 +126,8 @@ def qualify_step_name(step: StepView) -> str:
     """Return a step's name together with its owner, such as ``carrier/peer0`` or ``haproxy in east``."""
     if step.kind == "cluster":
         return f"kind cluster in {step.cluster}"
-    if step.kind in ("handoff", "image", "transfer") or step.organization in step.label.split("-"):
+    names_owner = step.organization in step.label.split("-") and not step.is_node
+    if step.kind in ("handoff", "image", "transfer") or names_owner:
         return name_step(step)
     if step.organization is None:
         return f"{name_step(step)} in {step.cluster}"

@@ -19,9 +19,16 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ChangedObject, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.drawing import find_worst
-from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
+from bevel_tui.views.finding_groups import (
+    describe_cause,
+    describe_locations,
+    group_by_cause,
+    list_consequences,
+    state_cause,
+)
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.situation.causes import MarkedCause, is_expected
+from bevel_tui.views.situation.current_events import list_current_events
 from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, QuorumMeter, Situation
 from bevel_tui.views.situation.node_marks import is_about_node
 from bevel_tui.views.situation.periods import convert_time, find_failure_time
@@ -30,7 +37,6 @@ from bevel_tui.views.state_labels import CAUSE, SUSPECT, plural
 
 #: findings about these kinds only repeat that a node does not respond
 _SYMPTOM_KINDS = frozenset({"Ledger", "Host", "Service"})
-_MAX_EVENTS = 4
 #: nodes whose names take more characters are only counted
 _LONGEST_NAMES = 45
 _WAIT = "Wait for the start to finish. If it takes more than three minutes, this page shows what is wrong."
@@ -60,7 +66,7 @@ def list_chains(
         root = roots[0]
         mark = marks.get(root.id, CAUSE if root.severity == "error" else root.severity)
         chain = _start_chain(snapshot, diagnosis, roots, "waiting" if is_expected(root, situation.state) else mark)
-        if root in at_gateways and root.kind not in ("Host", "Pod") and len(roots) == 1:
+        if root in at_gateways and root.kind not in ("Host", "Pod") and len(roots) == 1 and not root.facts.symptom:
             link = chain.links[0]  # an object's name does not show that it belongs to a gateway
             chain = replace(chain, links=(replace(link, sentence=f"Gateway in {root.cluster}: {link.sentence}"),))
         if not chain.is_warning:
@@ -81,7 +87,10 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
     sentence = fix.cause
     change = find_change(snapshot, root)
     time = convert_time(snapshot, root.cluster, parse_time(change.when)) if change else None
-    if change and root.code == "CHANGED":
+    manual_change = describe_manual_change(change) if change and root.facts.symptom else ""
+    if manual_change:
+        sentence = state_cause(root)
+    elif change and root.code == "CHANGED":
         sentence = describe_manual_change(change)
         if root.facts.also_changed:
             sentence += f" The same was done to {plural(len(root.facts.also_changed), 'more object')}."
@@ -91,12 +100,24 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
         sentence = f"{sentence.removesuffix('.')}: {fix.change}."
     if len(roots) > 1:
         sentence += f" This affects {describe_locations(roots)}."
-    consequences = dict.fromkeys(finding.cause for one in roots for finding in list_consequences(diagnosis, one))
-    subject = _get_subject(root)
-    places = [f"Location: {place}" for place in fix.places if root.kind not in ("Cluster", "Ledger", "Setting")]
-    evidence = (*fix.evidence, *_list_events(snapshot, subject), *fix.details, *consequences, *places)
-    link = ChainLink(root.id, "cause", mark, sentence, subject, evidence, root, root.trace, time)
+    evidence = _list_cause_evidence(snapshot, diagnosis, roots, fix)
+    link = ChainLink(
+        root.id, "cause", mark, sentence, _get_subject(root), evidence, root, root.trace, time, manual_change
+    )
     return CausalChain(tuple(roots), (link,), fix, is_warning=mark not in (CAUSE, SUSPECT))
+
+
+def _list_cause_evidence(
+    snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Finding], fix: Problem
+) -> tuple[str, ...]:
+    root = roots[0]
+    consequences = [finding for one in roots for finding in list_consequences(diagnosis, one)]
+    if root.trace is not None:  # the path shows what these would repeat for each hostname and Service
+        consequences = [finding for finding in consequences if finding.kind not in _SYMPTOM_KINDS]
+    is_located = not root.cluster or root.kind in ("Cluster", "Ledger") or bool(root.facts.symptom)
+    places = [] if is_located else [f"Location: {place}" for place in fix.places]
+    events = list_current_events(snapshot, _get_subject(root))
+    return (*fix.evidence, *events, *fix.details, *dict.fromkeys(one.cause for one in consequences), *places)
 
 
 def _follow_cause(
@@ -108,6 +129,7 @@ def _follow_cause(
     symptoms = [finding for finding in consequences if finding.code != OUTAGE]
     others = [one for one in symptoms if not any(is_about_node(one, node) for node in situation.nodes)]
     effects = [one for one in others if one.kind not in _SYMPTOM_KINDS and one.severity != "info"]
+    effects = [one for one in effects if one.code != root.facts.symptom_code]
     if effects:
         first = effects[0]
         yield ChainLink(
@@ -196,7 +218,7 @@ def _describe_nodes(snapshot: Snapshot, nodes: Sequence[MarkedNode], symptoms: S
     evidence += dict.fromkeys(node.condition.reason for node in nodes if node.condition.reason)
     first = nodes[0]
     for pod in () if first.has_ready_pod else first.pods:
-        evidence += _list_events(snapshot, ScreenSubject(first.step.cluster, "Pod", pod.namespace, pod.name))
+        evidence += list_current_events(snapshot, ScreenSubject(first.step.cluster, "Pod", pod.namespace, pod.name))
     return ChainLink(
         "nodes", "node", state, sentence, first.workload, tuple(evidence), time=find_failure_time(snapshot, nodes)
     )
@@ -244,19 +266,6 @@ def _get_subject(finding: Finding) -> ScreenSubject:
 
 def _quote(findings: Iterable[Finding]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(line for finding in findings for line in (finding.cause, *list_new_evidence(finding))))
-
-
-def _list_events(snapshot: Snapshot, subject: ScreenSubject) -> list[str]:
-    """Return an object's latest warning event for each reason."""
-    cluster = snapshot.cluster(subject.cluster)
-    events = []
-    for event in cluster.of("Event") if cluster else ():
-        about = event.subject
-        if event.type == "Warning" and (about.kind, about.namespace or None, about.name) == subject[1:]:
-            events.append(event)
-    events.sort(key=lambda event: event.last_seen_at or 0.0)
-    messages = {event.reason: event.message for event in events[-_MAX_EVENTS:]}
-    return [f"Event {reason}: {message}" for reason, message in messages.items()]
 
 
 def describe_manual_change(change: ChangedObject) -> str:

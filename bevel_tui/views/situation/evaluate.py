@@ -75,7 +75,7 @@ def _summarize_incident(current: Situation, previous: Situation | None) -> PastI
         return earlier
     # The first cause is kept, because a recovery has passing findings of its own.
     causes = [earlier.cause] if earlier and earlier.onset == onset and earlier.cause else []
-    causes += (chain.links[0].sentence for chain in current.causes if chain.roots and chain.roots[0].code != OUTAGE)
+    causes += (chain.links[0].text for chain in current.causes if chain.roots and chain.roots[0].code != OUTAGE)
     return PastIncident(onset, current.taken, next(iter(causes), ""))
 
 

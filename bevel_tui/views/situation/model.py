@@ -157,6 +157,13 @@ class ChainLink:
     finding: Finding | None = None
     trace: PathTrace | None = None
     time: float | None = None
+    #: the manual change behind a cause, which is shown below the sentence while its chain is selected
+    change: str = ""
+
+    @property
+    def text(self) -> str:
+        """The sentence, followed by the manual change if there is one."""
+        return f"{self.sentence} {self.change}".rstrip()
 
 
 @dataclass(frozen=True, slots=True)
@@ -191,7 +198,7 @@ class Situation:
     is_changing: bool = False
     #: the diagnosis's own state, which it needs for the next snapshot
     recovery: Recovery | None = field(default=None, repr=False, compare=False)
-    #: the outages since the dashboard was opened, oldest first
+    #: the latest outages since the dashboard was opened, oldest first
     outages: tuple[Outage, ...] = ()
     #: whether each organization's clients can send transactions
     clients: Mapping[str, Answer] = field(default_factory=dict)

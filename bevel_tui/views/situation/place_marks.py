@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.checks import find_links
 from bevel_tui.views.drawing import AFFECTED, CONNECTED, find_common_end, find_worst
-from bevel_tui.views.situation.causes import PLACELESS_KINDS, MarkedCause
+from bevel_tui.views.situation.causes import MarkedCause
 from bevel_tui.views.situation.model import MapPlace, MarkedNode
 from bevel_tui.views.state_labels import CAUSE
 
@@ -24,7 +24,7 @@ def mark_places(snapshot: Snapshot, causes: Sequence[MarkedCause], nodes: Sequen
             marks.append((MapPlace("gateway", check.cluster), "ok" if check.status == "ok" else AFFECTED))
     carried = [node.cause for node in nodes if node.is_cause or node.condition.is_working]
     for location, mark in causes:
-        if location.finding.kind in PLACELESS_KINDS:
+        if not location.cluster:
             continue
         if location.part not in ("nodes", "link") and location.finding not in carried:
             marks.append((MapPlace(location.part, location.cluster, location.organization), mark))

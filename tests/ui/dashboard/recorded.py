@@ -46,6 +46,11 @@ def partitioned() -> Snapshot:
     return load(FILE.with_name("fabric-partition.snapshot.json.gz"))
 
 
+def two_faults() -> Snapshot:
+    """`fabric-three-clusters` after two edits: west's gateway selects no pod, and north's orderer requests 200 CPUs."""
+    return load(FILE.with_name("fabric-two-faults.snapshot.json.gz"))
+
+
 def _with(snapshot: Snapshot, name: str, **changes: Any) -> Snapshot:
     clusters = tuple(replace(c, **changes) if c.cluster == name else c for c in snapshot.clusters)
     return replace(snapshot, clusters=clusters)

@@ -1,6 +1,7 @@
 """The incident page: when it opens, what fits on a small terminal, and what its keys may do."""
 
 import asyncio
+import re
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -20,7 +21,7 @@ from bevel_tui.ui.dashboard.overview_tabs import OverviewTabs
 from bevel_tui.views.state import RunView
 from tests.stories import T0
 from tests.ui.dashboard.dashboard_driver import dashboard, drawn, text
-from tests.ui.dashboard.recorded import Played, cluster_dead, healthy, image_gone, scaled_to_zero
+from tests.ui.dashboard.recorded import Played, cluster_dead, healthy, image_gone, scaled_to_zero, two_faults
 from tests.ui.snapshot import picture, settle, wait_for_text
 
 REAL = Path(__file__).parents[2] / "diagnosis" / "real"
@@ -44,6 +45,29 @@ async def test_a_new_incident_opens_the_page_once_the_user_is_idle():
         played.queue.put_nowait(cluster_dead(image_gone()))
         await drawn(pilot, source, 3)
         assert tabs.current == "findings"
+
+
+@pytest.mark.parametrize("size", [(80, 24), (140, 40)], ids=["80x24", "140x40"])
+async def test_two_faults_are_both_named_with_their_places(size):
+    async with dashboard(Played(two_faults()), size) as (pilot, _):
+        shown = picture(pilot.app)
+        assert "2 faults in west and north" in " ".join(shown.split())
+        assert "The gateway's Service in west selects no ready pod." in shown
+        assert "manufacturer/orderer-manufacturer-1 in north: no Kubernetes" in shown
+        assert re.search(r"1 Incident.* 2 Reachability.* 3 Nodes +4 Changes", shown)
+
+
+async def test_every_cause_is_visible_on_a_small_terminal_even_after_a_long_fix():
+    async with dashboard(Played(image_gone()), (80, 24)) as (pilot, source):
+        ((situation, chain),) = source.list_chains()
+        chains = []
+        for number in range(8):
+            cause = replace(chain.links[0], key=str(number), sentence=f"Fault number {number}.")
+            chains.append(replace(chain, links=(cause, *chain.links[1:])))
+        source.situations[situation.network] = replace(situation, chains=tuple(chains))
+        pilot.app.screen.query_one(IncidentTab).draw()
+        await settle(pilot)
+        assert re.findall(r"Fault number (\d)", picture(pilot.app)) == list("01234567")
 
 
 async def test_an_outage_takes_the_cursor_and_a_recovery_leaves_a_busy_user_on_the_page():

@@ -57,13 +57,15 @@ async def test_the_mouse_reaches_the_map_and_the_hostnames():
         await click_last(pilot, "2 Reachability ✗")
         assert pilot.app.focused.selected.host == "member-carrier-1.west.example.test"
         await wait_for_text(pilot, "DEGRADED", "1 of 18 hostnames")
+        await click_last(pilot, "4 Changes")
+        await wait_for_text(pilot, "Dashboard", "Time")
 
 
 async def test_labels_and_keys_follow_the_keymap():
     source = SnapshotSource(Played(healthy()), clock=lambda: T0)
     keymap = {"dashboard.matrix": "3", "dashboard.tab-checks": "f2", "dashboard.places": "v", "dashboard.timeline": "9"}
     async with running(BevelApp(DashboardScreen(source), keymap=keymap), (80, 24)) as pilot:
-        await wait_for_text(pilot, "   Nodes   9 Changes", "v Map  f2 Reachability")
+        await wait_for_text(pilot, "f2 Reachability   Nodes   9 Changes", "v Map")
         for key in ("3", "f2", "u"):
             await pilot.press(key)
             await wait_for_text(pilot, "Checked from")

@@ -31,7 +31,7 @@ async def test_traffic_and_usage_are_shown_on_a_small_terminal() -> None:
     async with dashboard(played, (80, 24)) as (pilot, _):
         for text in ("3.5 tx/s", "block 121, just now", "Memory"):
             await wait_for_text(pilot, text)
-        (line,) = [line for line in picture(pilot.app).splitlines() if "✓ member-supplychain-1" in line]
+        (line,) = [line for line in picture(pilot.app).splitlines() if "✓ supplychain/member-supplychain-1" in line]
         assert {"0", "175m", "1536Mi"} <= set(line.split())
 
 

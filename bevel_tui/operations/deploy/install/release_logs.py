@@ -99,7 +99,8 @@ class ReleaseLogs:
                 key = (pod.uid, status.name, status.restarts)
                 # A container that was killed along with its pod does not explain the failure.
                 failed = end.exit_code != 0 and not pod.is_being_deleted
-                is_relevant = is_own_job or (failed and workload in watched_workloads)
+                # A container that is ready again has got over the error of its previous run.
+                is_relevant = is_own_job or (failed and not status.is_ready and workload in watched_workloads)
                 if end and is_relevant and key not in fetched:
                     fetched.add(key)
                     job = workload.name if is_own_job else None

@@ -1,0 +1,30 @@
+"""Say what a manual change has broken. That an object differs from its release tells the reader nothing about the fault."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.diagnosis.rules.outages import OUTAGE
+from bevel_tui.diagnosis.short_findings import get_short_cause
+from bevel_tui.records.findings import Diagnosis, Finding
+
+
+def add_symptoms(diagnosis: Diagnosis) -> Diagnosis:
+    """Return the diagnosis with `Facts.symptom` set for each changed object that explains another finding."""
+    return Diagnosis(findings=tuple(_add_symptom(diagnosis, finding) for finding in diagnosis.findings))
+
+
+def _add_symptom(diagnosis: Diagnosis, change: Finding) -> Finding:
+    if change.code != "CHANGED" or change.facts.also_changed:  # the same change to several objects is the news
+        return change
+    # The Ledger line already reports an outage.
+    symptoms = [one for one in diagnosis.consequences(change) if one.code not in (OUTAGE, "CHANGED")]
+    if not symptoms:
+        return change
+    symptom = min(symptoms, key=_rank_symptom)
+    return change.with_facts(replace(change.facts, symptom=get_short_cause(symptom), symptom_code=symptom.code))
+
+
+def _rank_symptom(symptom: Finding) -> tuple[bool, bool, bool]:
+    """Prefer what a pod shows, and then a traced request, to their effects on Services and on the ledger."""
+    return symptom.severity == "info", symptom.kind != "Pod", symptom.trace is None

@@ -1,0 +1,121 @@
+"""With two faults at once, each is named by what it broke and where, and the evidence is current."""
+
+import io
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.cli.output import status
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.records import events
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction
+from bevel_tui.views.deployment.run_drawing import describe_run
+from bevel_tui.views.deployment.run_problems import draw_action_items, list_failed_checks
+from bevel_tui.views.host_rows import HERE, list_rows_by_origin
+from bevel_tui.views.ledger_explorer import LedgerView
+from bevel_tui.views.local_findings import add_node_names
+from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.overview import overview
+from bevel_tui.views.situation.current_events import list_current_events
+from bevel_tui.views.state import RunView
+from bevel_tui.views.state_labels import strip_styles
+from bevel_tui.views.text_width import Canvas
+from tests.ui.dashboard.recorded import two_faults
+
+GATEWAY = "The gateway's Service in west selects no ready pod."
+ORDERER = "fabric-orderernode-orderer-manufacturer-1-0"
+
+
+@pytest.fixture(scope="module")
+def faults():
+    snapshot = two_faults()
+    return snapshot, add_node_names(api.diagnose(snapshot), snapshot)
+
+
+def test_status_names_both_causes(faults):
+    snapshot, diagnosis = faults
+    output = io.StringIO()
+    status.text(TextStream(output), overview(snapshot, diagnosis), diagnosis, snapshot)
+    first, second = output.getvalue().splitlines()[2:4]
+    assert first.endswith(f" {GATEWAY}")
+    assert second.endswith(" manufacturer/orderer-manufacturer-1 in north: no Kubernetes node has enough free CPU.")
+
+
+def test_diagnose_gives_each_manual_change_its_symptom_and_its_fix(faults):
+    output = io.StringIO()
+    status.print_diagnosis(TextStream(output), *faults)
+    text = output.getvalue()
+    assert GATEWAY in text and f"Pod {ORDERER} is not scheduled" in text
+    assert text.count("   Fix  ") == 2 and "not tested" not in text
+
+
+def test_no_stage_passes_after_a_failed_connection(faults):
+    rows = [row for row in list_rows_by_origin(faults[0].checks)[HERE] if row.cluster == "west" and row.host]
+    assert {(row.stages[1], row.stages[3]) for row in rows} == {("failed", "skipped")}
+
+
+def test_hostnames_keep_the_order_of_the_presets_clusters(faults):
+    passed = [check for check in faults[0].checks if check.id in ("dns-resolves", "dns-address")]
+    passed.sort(key=lambda check: ["east", "west", "north"].index(check.cluster))
+    assert list(dict.fromkeys(row.cluster for row in list_rows_by_origin(passed)[HERE])) == ["east", "west", "north"]
+
+
+def test_a_scheduling_failure_is_no_evidence_once_the_pod_has_a_node():
+    snapshot = two_faults()
+    subject = ScreenSubject("north", "Pod", "manufacturer-net", ORDERER)
+    assert [line.partition(":")[0] for line in list_current_events(snapshot, subject)] == ["Event FailedScheduling"]
+    snapshot.cluster("north").find(*subject[1:]).json["spec"]["nodeName"] = "worker-1"
+    assert list_current_events(snapshot, subject) == []
+
+
+def fail_check_because_of_north() -> RunView:
+    peer = {"kind": "release", "namespace": "bank-net", "organization": "bank", "release": "peer0", "is_node": True}
+    steps = (
+        events.PlannedStep(id="east/matrix", kind="check", cluster="east"),
+        events.PlannedStep(id="north/bank-net/peer0", cluster="north", **peer),
+    )
+    pod = {"cluster": "north", "namespace": "bank-net", "kind": "Pod", "name": "fabric-peernode-peer0-0"}
+    cause = Finding(code="POD-HUNG", cause="CouchDB is not responding.", remedy="Restart the pod.", **pod)
+    line = CheckResult(
+        id="ledger-works",
+        cluster="east",
+        target="trade",
+        status="failed",
+        summary="accepts transactions, but not from bank",
+        remedy="To find the cause, run bevel-tui diagnose.",
+    )
+    start = {"command": "deploy", "network": "trade", "platform": "fabric", "plan": "", "clusters": ("east", "north")}
+    return RunView.of(
+        [
+            events.RunStarted(steps=steps, **start),
+            events.StepFinished(step=steps[1].id, kind="release", cluster="north", outcome="ok", duration=1),
+            events.FindingRaised(step="east/matrix", finding=cause),
+            events.CheckDone(step="east/matrix", result=line),
+            events.StepFinished(step="east/matrix", kind="check", cluster="east", outcome="failed", duration=1),
+        ]
+    )
+
+
+def test_a_failed_check_marks_the_cluster_and_the_node_of_its_cause():
+    east, north = describe_run(fail_check_because_of_north()).clusters
+    assert (east.state, north.state) == ("affected", "failed")
+    assert [(phase.title, phase.nodes[0].state) for phase in north.phases] == [("Peers", "failed")]
+
+
+def test_a_diagnosed_check_has_one_frame_with_the_causes_location():
+    view = fail_check_because_of_north()
+    assert list_failed_checks(view) == []
+    text = "\n".join(map(strip_styles, draw_action_items(view, Canvas(100))))
+    assert "not from bank" in text and "Pod fabric-peernode-peer0-0 in north/bank-net" in text
+
+
+def test_the_transaction_rate_is_not_diluted_by_an_idle_past():
+    view = LedgerView()
+    empty = LedgerBlock(channel="", number=0, hash="", time=0.0)
+    busy = replace(empty, transactions=(LedgerTransaction(id="1", kind="transfer"),))
+    for number, time in enumerate([*range(0, 570, 60), *range(570, 600)]):
+        view.apply(replace(busy if time >= 570 else empty, number=number, time=float(time)))
+    assert view.describe_state(600.0).endswith("; 60.0 blocks and 60.0 transactions per minute")
