@@ -122,6 +122,10 @@ def _plan_further_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
         "fabric": {"orderers": 1, "peers": 1},
     }
     yield "subject in UTF-8", list_releases(fabric(organizations=[organization], clusters=CLUSTERS[:1]))
+    shop = {"name": "south", "cluster": "east", "fabric": {"peers": 1, "cli": True}}
+    ordering_shop = {**shop, "fabric": {"orderers": 1, "peers": 2, "cli": True}}
+    founded, grown = (fabric(organizations=[organization, one], clusters=CLUSTERS[:1]) for one in (shop, ordering_shop))
+    yield "later ordering organization", list_releases(grown, RecordedState.of(founded).after(grown))
     yield "longest names", list_releases(make_longest("2.5.4"))
     # a run adds this patch when it finds the StorageClass of another network
     validator = next(step for step in list_releases(besu(defaults=2024)) if step.chart == "besu-node")

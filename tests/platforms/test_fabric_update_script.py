@@ -18,6 +18,7 @@ from typing import Any
 
 import pytest
 
+from bevel_tui.platforms.common.log_pattern import read_log_patterns
 from bevel_tui.platforms.fabric.channel_update_scripts import make_script
 from tests.platforms.fabric_partner import make_certificate, make_definition
 
@@ -33,8 +34,20 @@ case "$1 $3" in
   "compute_update "*) jq --arg c "$3" '{channel_id: $c, write_set: .channel_group}' "$7" > "$last" ;;
 esac
 """
-#: the configuration block changes with each update
-PEER = '#!/bin/sh\necho "peer $*" >> "$CALLS"\n[ "$2" != fetch ] || grep "channel update" "$CALLS" > "$4" || :\n'
+#: The configuration block changes with each update. DOWN lists the orderers that are unreachable.
+PEER = """#!/bin/sh
+for address in $DOWN; do
+  case " $* " in *" -o $address "*) echo "Error: failed to create deliver client: context deadline exceeded"; exit 1 ;; esac
+done
+[ "$3" != newest ] || { echo "Received block: $((7 + $(grep -c "channel update" "$CALLS")))"; exit; }
+echo "peer $*" >> "$CALLS"
+[ "$2" != fetch ] || grep "channel update" "$CALLS" > "$4" || :
+"""
+OSNADMIN = '#!/bin/sh\necho "{\\"height\\": $HEIGHT}"\n'
+#: the leader's count of active consenters
+CURL = """#!/bin/sh
+[ -z "$ACTIVE_NODES" ] || echo "consensus_etcdraft_active_nodes{channel=\\"allchannel\\"} $ACTIVE_NODES"
+"""
 
 
 class Job:
@@ -44,7 +57,7 @@ class Job:
         self.folder, self.recorded = folder, RECORDED
         for name in ("bin", "work", "definition", "handed", "certificate"):
             (folder / name).mkdir()
-        for name, text in (("configtxlator", TRANSLATOR), ("peer", PEER)):
+        for name, text in (("configtxlator", TRANSLATOR), ("peer", PEER), ("osnadmin", OSNADMIN), ("curl", CURL)):
             (folder / "bin" / name).write_text(text)
             (folder / "bin" / name).chmod(0o755)
         shutil.copy(RECORDED / "broker-new-data", folder / "definition")
@@ -62,6 +75,7 @@ class Job:
         leaver: str = "",
         definition: str = "broker-new-data",
         subject: str = "member",
+        **variables: str,
     ) -> subprocess.CompletedProcess[str]:
         subject = "batch" if batch else "orderer" if orderer else "group" if leaver else subject
         text = make_script(makes=makes, submits=submits, joins=joins, subject=subject)
@@ -84,6 +98,10 @@ class Job:
             "ORDERER_PORT": "7050",
             "BATCH": batch,
             "ORDERER_NAME": leaver,
+            "IS_LAST": "true",
+            "NAMESPACE": "supplychain-net",
+            "WAIT_SECONDS": "0",
+            **variables,
         }
         return subprocess.run(["sh", "-c", text], env=environment, capture_output=True, text=True, check=False)
 
@@ -94,6 +112,17 @@ class Job:
         envelope["payload"]["data"]["signatures"] = ["first"]
         change(envelope["payload"]["data"]["config_update"])
         (self.folder / "handed" / "update_base64").write_text(base64.b64encode(json.dumps(envelope).encode()).decode())
+
+    def read_wanted(self, group: str) -> dict[str, Any]:
+        """Return a group of the configuration that the script has computed."""
+        return json.loads((self.folder / "work" / "wanted.json").read_text())["channel_group"]["groups"][group]
+
+    def edit_channel(self, edit: Callable[[dict[str, Any]], object]) -> None:
+        """Change the groups of the configuration that the orderers send."""
+        block = json.loads((self.recorded / "block.json").read_text())
+        edit(block["data"]["data"][0]["payload"]["data"]["config"]["channel_group"]["groups"])
+        self.recorded = self.folder
+        (self.folder / "block.json").write_text(json.dumps(block))
 
     @property
     def calls(self) -> list[str]:
@@ -232,7 +261,7 @@ def test_new_orderer_becomes_a_consenter_with_an_address(job: Job) -> None:
     assert endpoints == ["orderer1.supplychain-net:7050", f"{NEW}:7050"]
     job.hand()
     done = job.run("supplychainMSP", makes=False, submits=True, joins=True, orderer=NEW)
-    assert (done.returncode, job.calls[-2]) == (0, "update")
+    assert (done.returncode, job.calls[-2]) == (0, "update"), done.stdout
     other = job.run("supplychainMSP", makes=False, submits=True, joins=True, orderer="orderer5.supplychain-net")
     assert (other.returncode, job.calls[-1]) == (1, "fetch")
 
@@ -376,3 +405,98 @@ def test_a_partner_never_replaces_a_member(job: Job, msp: str, root: str, code: 
     (job.folder / "definition" / "bank").write_text(json.dumps(make_definition(msp, root)))
     done = job.run(msp, makes=True, submits=False, joins=True, definition="bank", subject="partner")
     assert (done.returncode, "signconfigtx" in job.calls, done.stderr) == (code, is_signed, "")
+
+
+def find_cause(log: str) -> str:
+    return next(one.problem.cause for one in read_log_patterns("fabric") if one.pattern.search(log))
+
+
+FIRST, SECOND, THIRD = (f"orderer{number}.supplychain-net:7050" for number in (1, 2, 3))
+
+
+@pytest.mark.parametrize(
+    ("variables", "cause"),
+    [
+        ({"DOWN": f"{NEW}:7050"}, "a new orderer cannot be reached"),
+        ({"ORDERER_ADMIN": "orderer4:7055", "HEIGHT": "7"}, "an orderer has joined the channel, but receives no"),
+        ({"DOWN": THIRD}, "the channel's orderers are not all working"),
+        ({"ACTIVE_NODES": "2"}, "the channel's orderers are not all working"),
+    ],
+)
+def test_new_orderer_gets_no_vote_too_early(job: Job, variables: dict[str, str], cause: str) -> None:
+    done = job.run("supplychainMSP", makes=True, submits=True, joins=True, orderer=NEW, **variables)
+    assert (done.returncode, job.calls) == (1, ["fetch"])
+    assert find_cause(done.stdout).startswith(cause)
+
+
+def test_broken_orderer_can_be_replaced(job: Job) -> None:
+    variables = {"DOWN": THIRD, "LEAVING": "orderer3", "ORDERER_ADMIN": "orderer4:7055", "HEIGHT": "8"}
+    done = job.run("supplychainMSP", makes=True, submits=True, joins=True, orderer=NEW, **variables)
+    assert (done.returncode, "update" in job.calls) == (0, True), done.stdout
+
+
+def test_next_attempt_waits_again_for_a_new_consenter(job: Job) -> None:
+    for _ in range(2):
+        done = job.run("supplychainMSP", makes=True, submits=True, joins=True, orderer=NEW, ACTIVE_NODES="3")
+        assert (done.returncode, job.calls.count("update")) == (1, 1)
+
+
+@pytest.mark.parametrize(("down", "code"), [(THIRD, 0), (SECOND, 1)])
+def test_removal_needs_a_quorum_of_the_remaining_consenters(job: Job, down: str, code: int) -> None:
+    done = job.run("supplychainMSP", makes=True, submits=True, joins=False, leaver="orderer3", DOWN=down, IS_LAST="")
+    assert (done.returncode, "update" in job.calls) == (code, code == 0), done.stdout
+
+
+def test_peer_names_the_orderers_if_the_usual_one_is_down(job: Job) -> None:
+    done = job.run("carrierMSP", makes=True, submits=True, joins=False, DOWN=FIRST)
+    assert done.returncode == 0, done.stdout
+    assert f"update -f update.pb -o {SECOND}" in (job.folder / "calls").read_text()
+
+
+def read_msp(group: dict[str, Any], name: str) -> dict[str, Any]:
+    return group["groups"][name]["values"]["MSP"]["value"]["config"]
+
+
+def test_member_is_admitted_with_its_live_msp_and_without_endpoints(job: Job) -> None:
+    job.edit_channel(lambda groups: read_msp(groups["Application"], "carrierMSP").update(revocation_list=["crl"]))
+    done = job.run("carrierMSP", makes=True, submits=False, joins=True, subject="admission", definition="")
+    assert done.returncode == 0, done.stdout + done.stderr
+    orderer = job.read_wanted("Orderer")
+    assert read_msp(orderer, "carrierMSP") == read_msp(job.read_wanted("Application"), "carrierMSP")
+    assert orderer["groups"]["carrierMSP"]["values"]["Endpoints"]["value"] == {"addresses": []}
+
+
+def test_outsider_is_admitted_with_its_renewed_ca(job: Job) -> None:
+    root = job.folder / "renewed.crt"
+    root.write_text("renewed")
+    job.run("brokerMSP", makes=True, submits=False, joins=True, subject="admission", DEFINITION_ROOT=str(root))
+    msp = read_msp(job.read_wanted("Orderer"), "brokerMSP")
+    assert msp["root_certs"] == msp["tls_root_certs"] == [base64.b64encode(b"renewed").decode()]
+
+
+def test_unreachable_organization_is_not_admitted(job: Job) -> None:
+    address = "orderer-carrier-1.carrier-net:7050"
+    variables = {"ORDERER_ADDRESSES": address, "DOWN": address}
+    done = job.run("carrierMSP", makes=True, submits=True, joins=True, subject="admission", **variables)
+    assert (done.returncode, job.calls) == (1, ["fetch"])
+
+
+def test_ordering_organization_becomes_a_member_with_its_revocations(job: Job) -> None:
+    def make_it_an_outsider(groups: dict[str, Any]) -> None:
+        del groups["Application"]["groups"]["supplychainMSP"]
+        read_msp(groups["Orderer"], "supplychainMSP")["revocation_list"] = ["crl"]
+
+    job.edit_channel(make_it_an_outsider)
+    assert job.run("supplychainMSP", makes=True, submits=False, joins=True).returncode == 0
+    member = read_msp(job.read_wanted("Application"), "supplychainMSP")
+    assert member == read_msp(job.read_wanted("Orderer"), "supplychainMSP")
+
+
+def test_only_the_endpoints_of_consenters_are_withdrawn_or_restored(job: Job) -> None:
+    def list_endpoints(groups: dict[str, Any]) -> list[str]:
+        return groups["groups"]["supplychainMSP"]["values"]["Endpoints"]["value"]["addresses"]
+
+    job.edit_channel(lambda groups: list_endpoints(groups["Orderer"]).append("alias:443"))
+    wanted = f"{SECOND} {NEW}:7050"
+    job.run("supplychainMSP", makes=True, submits=True, joins=False, subject="endpoints", ORDERER_ADDRESSES=wanted)
+    assert list_endpoints(job.read_wanted("Orderer")) == ["alias:443", SECOND]

@@ -15,6 +15,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
+from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.shared_names import HELM_RELEASE, shorten_name
 from bevel_tui.platforms.fabric.definitions.committed import State
@@ -367,6 +368,22 @@ class UpdatePlanner:
         self._plan_endpoints(channel, removed, made)
         self._remove_consenters(channel, removed, made, is_abrupt=False)
         self._remove_empty_groups(channel, made)
+
+    def require_block_sources(self, made: NamesByChannel) -> None:
+        """Note the absent ordering organizations without which a new member's peers would get no blocks.
+
+        A further peer gets its blocks from the organization's first one.
+        """
+        first = founder(self._network).name
+        for update in self.updates:
+            organization = self._remaining.get(update.organization)
+            if update.kind != "member" or not update.joins or update.state == "done" or organization is None:
+                continue
+            owners = [*map(owner_of, made.get(update.channel, ()))]
+            has_source = any(name in self._remaining and name not in self._absent for name in owners)
+            if not has_source or not fabric_roles(organization).orderers:
+                reason = f"the peers of {organization.name} get the first blocks of channel {update.channel} from it"
+                self._require([first], reason)
 
     def _list_voters(self, channel: str, made: NamesByChannel, *, without: str) -> list[str]:
         return [name for name in list_ordering_organizations(channel, made, self.updates) if name != without]

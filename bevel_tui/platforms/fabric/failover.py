@@ -49,3 +49,9 @@ CLUSTER_LOSS_VARIABLES = {
 #: 30 s.
 ORDERER_STOP_DELAY = 20
 PEER_STOP_DELAY = 15
+
+#: what a further peer's join Job does if its orderer has sent no block; CORE_PEER_ID is ``<peer>.<namespace>``
+BLOCK_FROM_PEER_LINE = (
+    '[ -s "${CHANNEL_NAME}.block" ] || CORE_PEER_ADDRESS="peer0.${CORE_PEER_ID#*.}:7051" '
+    'peer channel fetch 0 "${CHANNEL_NAME}.block" -c "${CHANNEL_NAME}"'
+)

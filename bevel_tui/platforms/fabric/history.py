@@ -159,6 +159,7 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
     planner.plan_members(facts.participants)
     planner.plan_orderers(facts.consenters, facts.participants)
     planner.plan_partner_admissions({**wanted, **facts.participants})
+    planner.require_block_sources(facts.consenters)
     used_numbers = dict(facts.used_numbers)
     for update in planner.withdrawn:
         used_numbers[update.channel] = max(update.number, used_numbers.get(update.channel, 0))

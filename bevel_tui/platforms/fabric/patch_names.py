@@ -38,6 +38,7 @@ MSP_IDS = "fabric-msp-ids"
 CURRENT_ORDERER_CA = "fabric-current-orderer-ca"
 LATEST_JOIN_BLOCK = "fabric-latest-join-block"
 LARGE_DOCUMENTS = "fabric-large-documents"
+BLOCK_FROM_PEER = "fabric-block-from-peer"
 ADDED_ROOTS = "fabric-added-roots"
 ORDERER_CA_BY_ADDRESS = "fabric-orderer-ca-by-address"
 

@@ -14,9 +14,16 @@ from bevel_tui.platforms.fabric.chart_facts import (
     orderer_ca_map,
     prepend_peer_wait,
 )
+from bevel_tui.platforms.fabric.failover import BLOCK_FROM_PEER_LINE
 from bevel_tui.platforms.fabric.names import find_msp_id
 from bevel_tui.platforms.fabric.orderer_roots import ALL_ROOTS, GENESIS_ROOTS, ROOTS, build_root_volume
-from bevel_tui.platforms.fabric.patch_names import EVERY_ORDERER, FOREIGN_ORDERERS, LATEST_JOIN_BLOCK, ONE_JOIN_JOB
+from bevel_tui.platforms.fabric.patch_names import (
+    BLOCK_FROM_PEER,
+    EVERY_ORDERER,
+    FOREIGN_ORDERERS,
+    LATEST_JOIN_BLOCK,
+    ONE_JOIN_JOB,
+)
 from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE, read_join_script
 from bevel_tui.records.objects import JsonView, MutableObject
 from bevel_tui.records.pod_behaviour import ChartFile
@@ -83,6 +90,8 @@ def join(chart: FabricChart) -> list[MutableObject]:
     channel = chart.text("peer.channelName", "AllChannel").lower()
     grows = chart.on("peer.addPeerValue") or chart.on("peer.addnewOrgValue")
     scripts = {"joinchannel": prepend_peer_wait(chart, JOIN)}
+    if BLOCK_FROM_PEER in chart.patches:
+        scripts["joinchannel"].insert(-1, BLOCK_FROM_PEER_LINE)
     if chart.text("peer.type", "anchor") == "anchor" and not grows:
         scripts["anchorpeer"] = ["peer channel fetch config", "peer channel update"]
     if ONE_JOIN_JOB in chart.patches:

@@ -7,6 +7,7 @@ import textwrap
 
 from bevel_tui.platforms.fabric import patch_names, patched_scripts
 from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, PEER_WAIT_LINE
+from bevel_tui.platforms.fabric.failover import BLOCK_FROM_PEER_LINE
 from bevel_tui.platforms.fabric.orderer_roots import ALL_ROOTS, GENESIS_ROOTS, ROOT_PREFIX, ROOTS
 from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates, templates
 from bevel_tui.records.patches import define_patch
@@ -125,6 +126,20 @@ def choose_orderer_ca_by_address(tree: Tree) -> Tree:
         r'lookup "v1" "ConfigMap" \.Release\.Namespace "orderer-tls-cacert"',
         f'regexMatch (printf "^[^.]+[.]%s[.:]" .Release.Namespace) {address}',
         what="the lookup of the orderers' CA",
+    )
+
+
+@define_patch(patch_names.BLOCK_FROM_PEER, "fabric-channel-join")
+def fetch_block_from_peer(tree: Tree) -> Tree:
+    """Let a further peer get block 0 from its organization's first peer if the orderer does not respond.
+
+    [fabric-channel-join/templates/join_channel.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r"^( +)CHANNEL_JOIN=\$\(peer channel list",
+        rf"\1{BLOCK_FROM_PEER_LINE}\n\g<0>",
+        what="the list of channels",
     )
 
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 import base64
 from collections.abc import Iterable
 
+from bevel_tui.platforms import fabric
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, LISTS_KEY, REVOCATIONS, CertificateChange
 from bevel_tui.platforms.common.renewal.script_job import PULL_SECONDS, ScriptJob
 from bevel_tui.platforms.fabric.chart_facts import list_admin_msp_items
@@ -73,12 +74,16 @@ def build_ledger_job(network: Network, organization: Organization, change: Certi
     return ScriptJob(
         role="channel-certificates",
         own_image=choose_tools_image(network),
-        script=read_script(__file__, "renewal_channels.sh"),
+        script=read_script(fabric.__file__, "find_orderer.sh") + read_script(__file__, "renewal_channels.sh"),
         arguments=channel_names,
         environment={
             "ORDERERS": " ".join(own_orderers or view.orderer_addresses(organization)),
             "CORE_PEER_LOCALMSPID": msp_id(organization),
             "CORE_PEER_MSPCONFIGPATH": "/msp",
+            # if none of those responds, the peer names the other orderers
+            "CORE_PEER_ADDRESS": f"{nodes[0].name}.{view.namespace(organization)}:7051",
+            "CORE_PEER_TLS_ENABLED": "true",
+            "CORE_PEER_TLS_ROOTCERT_FILE": "/msp/tlscacerts/tlsca.crt",
             "CHANGE": jq_filter,
             "OLD": base64.b64encode(change.old).decode(),
             "NEW": base64.b64encode(change.new).decode(),

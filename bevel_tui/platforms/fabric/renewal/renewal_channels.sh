@@ -2,14 +2,16 @@
 set -u
 cd /tmp || exit
 say() { printf 'bevel-tui: %s\n' "$*"; }
-orderer() { peer channel "$@" -o "$orderer" -c "$channel" --tls --cafile /orderer/ca.crt >error 2>&1; }
+orderer() { peer channel "$@" -o "$ORDERER_URL" -c "$CHANNEL_NAME" --tls --cafile "$PWD/roots.pem" >error 2>&1; }
 decode() { configtxlator proto_decode --type "$1" --input "$2" --output "$3" 2>error; }
 encode() { configtxlator proto_encode --type "$1" --input "$2" --output "$3" 2>error; }
 read_configuration() {
-  orderer fetch config block.pb && decode common.Block block.pb block.json &&
-    jq '.data.data[0].payload.data.config' block.json >now.json 2>error &&
-    jq --arg msp "$CORE_PEER_LOCALMSPID" --arg old "$OLD" --arg new "$NEW" --slurpfile lists "${LISTS:-/dev/null}" \
-      "$CHANGE" now.json >wanted.json 2>error
+  { cat /orderer/ca.crt; echo; } >roots.pem
+  # shellcheck disable=SC2154 # find_orderer.sh sets it
+  find_orderer 2>error || { [ -z "$responses" ] || echo "Error: $responses" >error; return 1; }
+  mv config.json now.json
+  jq --arg msp "$CORE_PEER_LOCALMSPID" --arg old "$OLD" --arg new "$NEW" --slurpfile lists "${LISTS:-/dev/null}" \
+    "$CHANGE" now.json >wanted.json 2>error
 }
 as_wanted() { jq -en --slurpfile now now.json --slurpfile wanted wanted.json '$now == $wanted' >/dev/null; }
 known() {
@@ -24,14 +26,12 @@ update() {
     encode common.Envelope envelope.json update.pb && orderer update -f update.pb
 }
 for channel in "$@"; do
+  CHANNEL_NAME=$channel
   state=failed; end=$(($(date +%s) + PATIENCE))
   while [ "$state" = failed ] && [ "$(date +%s)" -lt "$end" ]; do
-    for orderer in $ORDERERS; do
-      read_configuration || continue
-      if ! known; then state=unknown; break; fi
-      if as_wanted; then state="done"; break; fi
-      update && break
-    done
+    if read_configuration; then
+      if ! known; then state=unknown; elif as_wanted; then state="done"; else update; fi
+    fi
     [ "$state" = failed ] && sleep 1
   done
   say channel "$channel" "$state" "$(grep . error | tail -n 1)"

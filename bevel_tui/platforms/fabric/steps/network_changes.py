@@ -20,7 +20,11 @@ from bevel_tui.platforms.fabric.channel_members import list_orderers, owner_of
 from bevel_tui.platforms.fabric.history import get_channel_history
 from bevel_tui.platforms.fabric.names import channels, fabric_roles
 from bevel_tui.platforms.fabric.steps import channel_updates, planner
-from bevel_tui.platforms.fabric.steps.orderer_joins import plan_root_handoffs, require_latest_block
+from bevel_tui.platforms.fabric.steps.orderer_joins import (
+    allow_block_from_peer,
+    plan_root_handoffs,
+    require_latest_block,
+)
 from bevel_tui.platforms.fabric.steps.ordering_changes import follow_ordering_updates
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, revise_step
 from bevel_tui.records.network import Network
@@ -46,6 +50,7 @@ def steps(network: Network, recorded_state: PermanentFacts, ports: PortMap) -> l
         changed_steps += _plan_channel_genesis(name, genesis, inputs, network, recorded_state)
     changed_steps += plan_root_handoffs(FabricView(network), get_channel_history(recorded_state))
     all_steps = _drop_removed_needs(channel_updates.add_update_steps(network, recorded_state, changed_steps), planned)
+    all_steps = [_adapt_further_join(step, recorded_state) for step in all_steps]
     return follow_ordering_updates(network, recorded_state, all_steps)
 
 
@@ -201,6 +206,14 @@ def _adapt_late_peer(step: ReleaseStep, network: Network, recorded_state: Perman
     if had_cli and fabric_roles(find_organization(network, joined.name)).cli:
         return revise_step(step, {"peer": {"cliEnabled": True}})
     return step
+
+
+def _adapt_further_join(step: Step, recorded_state: PermanentFacts) -> Step:
+    """Let a later peer of an organization without orderers join while the founder is absent."""
+    if not isinstance(step, ReleaseStep) or not step.values.get("peer", {}).get("addPeerValue"):
+        return step
+    joined = recorded_state.joined[str(step.organization)]
+    return step if fabric_roles(joined).orderers else allow_block_from_peer(step)
 
 
 def _parse_peer_index(peer: str) -> int:

@@ -1,4 +1,4 @@
-"""Make the Job that joins orderers to a channel use the channel's latest configuration block (see join_orderers.sh).
+"""Choose where the Jobs that join a running channel get their block. Orderers need the latest one (join_orderers.sh).
 
 The changes are corrections, so the finished Job of an earlier version does not run again for them. Its release is
 upgraded as soon as an orderer has lost its volume.
@@ -14,7 +14,7 @@ from bevel_tui.platforms.fabric.channel_members import owner_of
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.history import ChannelHistory
 from bevel_tui.platforms.fabric.orderer_roots import ROOT_KEY, ROOT_PREFIX
-from bevel_tui.platforms.fabric.patch_names import ADDED_ROOTS, LATEST_JOIN_BLOCK
+from bevel_tui.platforms.fabric.patch_names import ADDED_ROOTS, BLOCK_FROM_PEER, LATEST_JOIN_BLOCK
 from bevel_tui.platforms.fabric.steps.ordering_changes import list_admitted_owners
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.corrections import Correction, mark_correction
@@ -26,6 +26,12 @@ _CHANGED_CONSENTERS = Correction(
     "fabric-changed-consenters", "An orderer that joins from block 0 can start a second ledger."
 )
 _ADDED_ROOTS = Correction("fabric-later-roots", "A joining orderer cannot ask the organizations that came later.")
+_BLOCK_FROM_PEER = Correction("fabric-peer-block", "A further peer can only join while one orderer is up.")
+
+
+def allow_block_from_peer(step: ReleaseStep) -> ReleaseStep:
+    """Let the Job that joins a further peer to a channel work without its orderer."""
+    return _correct(step, _BLOCK_FROM_PEER, {}, BLOCK_FROM_PEER)
 
 
 def prefer_latest_block(step: ReleaseStep, organization: Organization) -> ReleaseStep:

@@ -1,0 +1,179 @@
+"""The updates and steps with which a running Fabric network changes its ordering organizations."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.model import Network
+from bevel_tui.plan.build import build
+from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
+from bevel_tui.platforms.common.permanent_facts import Installed
+from bevel_tui.platforms.fabric.history import plan_changes
+from bevel_tui.platforms.fabric.steps.ordering_changes import RESTART_VARIABLE
+from bevel_tui.records.steps import ReleaseStep
+
+
+def make_network(members: tuple[str, ...] = (), timeout: str = "", **orderers: int) -> Network:
+    channel = {"name": "orders", "participants": list(members), **({"batch": {"timeout": timeout}} if timeout else {})}
+    organizations = [
+        {"name": name, "cluster": "east", "fabric": {"orderers": count, "peers": 1}} for name, count in orderers.items()
+    ]
+    return Network.model_validate(
+        {
+            "apiVersion": "bevel-tui/v1",
+            "kind": "Network",
+            "name": "trade",
+            "platform": {"type": "fabric", "channels": [channel]},
+            "gateway": {"type": "none"},
+            "clusters": [{"name": "east", "context": "east"}],
+            "organizations": organizations,
+        }
+    )
+
+
+CENTRAL = make_network(maker=3, carrier=0, bank=0)
+SPREAD = make_network(maker=1, carrier=1, bank=1)
+
+
+def store(state: RecordedState) -> RecordedState:
+    return of_data(to_data(state), state.applied)
+
+
+def deploy(*networks: Network) -> RecordedState:
+    state = RecordedState.of(networks[0])
+    for network in networks:
+        state = store(state.after(network).settle({}, "complete"))
+    return state
+
+
+def interrupt(state: RecordedState, wanted: Network, *, done: int) -> RecordedState:
+    """Return the record of a run that stopped after `done` updates, while the next one's Jobs were running."""
+    planned = state.after(wanted)
+    releases = {}
+    for step in select_releases(build(wanted, planned).steps):
+        _, is_update, number = step.release.partition("-update-")
+        if not is_update or int(number) <= done:
+            releases[step.id] = Installed("done")
+        else:
+            releases[step.id] = Installed("begun" if int(number) == done + 1 else "absent")
+    return store(planned.as_begun(state).settle(releases))
+
+
+def list_changes(state: RecordedState, wanted: Network) -> list[str]:
+    updates = (update for update in state.after(wanted).ledger.updates if update.state == "planned")
+    return [f"{'+' if one.joins else '-'}{one.kind} {one.orderer or one.organization}" for one in updates]
+
+
+def plan_releases(state: RecordedState, wanted: Network) -> dict[str, ReleaseStep]:
+    steps = select_releases(build(wanted, state.after(wanted)).steps)
+    return {f"{step.organization}/{step.release}": step for step in steps}
+
+
+def test_admissions_precede_additions_and_endpoints_go_before_consenters() -> None:
+    assert list_changes(deploy(CENTRAL), SPREAD) == [
+        "+group carrier",
+        "+group bank",
+        "+consenter orderer-carrier-1",
+        "+consenter orderer-bank-1",
+        "-endpoints maker",
+        "-consenter orderer2",
+        "-consenter orderer3",
+    ]
+
+
+def test_peers_restart_between_the_withdrawal_and_the_first_removal() -> None:
+    releases = plan_releases(deploy(CENTRAL), SPREAD)
+    for name in ("maker", "carrier", "bank"):
+        peer = releases[f"{name}/peer0"]
+        assert peer.values["global"]["containerChanges"]["peer0"]["env"]
+        assert RESTART_VARIABLE in json.dumps(peer.values, default=str)
+        assert releases["maker/orders-update-5"].id in peer.upgrades_after
+        assert peer.id in releases["maker/orders-update-6"].needs
+
+
+def test_first_peer_keeps_the_enrolment_scripts_and_the_founders_address() -> None:
+    releases = plan_releases(deploy(CENTRAL), SPREAD)
+    assert releases["bank/peer0"].values["certs"]["settings"]["createConfigMaps"]
+    assert not releases["bank/orderer-bank-1"].values["certs"]["settings"]["createConfigMaps"]
+    assert releases["bank/peer0"].values["peer"]["ordererAddress"] == "orderer1.maker-net:7050"
+
+
+def test_finished_change_keeps_its_releases_and_gates_no_node() -> None:
+    before = plan_releases(deploy(CENTRAL), SPREAD)
+    state = deploy(CENTRAL, SPREAD)
+    after = plan_releases(state, SPREAD)
+    assert {name: step.values for name, step in after.items()} == {name: step.values for name, step in before.items()}
+    needs = map_needs(build(SPREAD, state.after(SPREAD)).steps)
+    for name in ("bank/orders", "bank/orderer-bank-1", "bank/peer0"):
+        assert not [need for need in add_needed_ids(needs, [after[name].id]) if "-update-" in need]
+        assert not after[name].upgrades_after
+
+
+@pytest.mark.parametrize("done", range(7))
+@pytest.mark.parametrize("wanted", [CENTRAL, SPREAD], ids=["rollback", "continuation"])
+def test_interrupted_change_ends_with_the_presets_orderers(done: int, wanted: Network) -> None:
+    state = interrupt(deploy(CENTRAL), SPREAD, done=done)
+    planned, planner = plan_changes(state, wanted)
+    expected = deploy(wanted).ledger
+    assert sorted(planned.list_consenters("orders")) == sorted(expected.list_consenters("orders"))
+    assert planned.list_ordering_organizations("orders") == expected.list_ordering_organizations("orders")
+    assert not planner.unsigned
+    assert plan_releases(state, wanted)
+    assert list_changes(store(state.after(wanted).settle({}, "complete")), wanted) == []
+
+
+def test_rollback_restores_withdrawn_endpoints() -> None:
+    updates = interrupt(deploy(CENTRAL), SPREAD, done=4).after(CENTRAL).ledger.updates
+    (restoration,) = (one for one in updates if one.kind == "endpoints" and one.organization == "maker")
+    assert (restoration.state, restoration.endpoints) == ("planned", ("orderer1", "orderer2", "orderer3"))
+
+
+def test_doubtful_admission_is_undone_by_the_others_first() -> None:
+    (update,) = interrupt(deploy(CENTRAL), SPREAD, done=0).after(CENTRAL).ledger.updates
+    assert (update.kind, update.joins, update.signers) == ("group", False, ("maker", "carrier"))
+
+
+def test_lost_organization_leaves_first_and_signs_nothing() -> None:
+    wanted = make_network(maker=1, carrier=1, insurer=1)
+    state = deploy(SPREAD)
+    assert list_changes(state, wanted)[2:] == [
+        "-consenter orderer-bank-1",
+        "+group insurer",
+        "+consenter orderer-insurer-1",
+    ]
+    assert not [update for update in state.after(wanted).ledger.updates if "bank" in update.signers]
+
+
+def away(state: RecordedState, *names: str) -> RecordedState:
+    return replace(state, absent=frozenset(names))
+
+
+def test_batch_signers_are_chosen_among_those_present_and_kept() -> None:
+    wanted = make_network(timeout="1s", maker=1, carrier=1, bank=1)
+    state = away(deploy(SPREAD), "maker")
+    during = plan_releases(state, wanted)
+    assert sorted(step.organization for name, step in during.items() if "-update-" in name) == ["bank", "carrier"]
+    assert plan_releases(store(state.after(wanted).settle({}, "complete")), wanted).keys() == during.keys()
+
+
+@pytest.mark.parametrize(
+    ("absent", "wanted", "needed"),
+    [
+        (["maker"], make_network(("maker", "carrier"), maker=1, carrier=1, bank=1), []),
+        (["bank"], make_network(maker=1, carrier=1, bank=1, shop=0), []),
+        (["maker"], make_network(maker=1, carrier=1, bank=1, shop=0), ["maker"]),
+        (["bank"], make_network(maker=2, carrier=1, bank=1), ["bank"]),
+        (["carrier", "bank"], make_network(timeout="1s", maker=1, carrier=1, bank=1), ["carrier"]),
+        (["maker", "bank"], make_network(("maker", "carrier"), maker=1, carrier=1, bank=1), ["maker"]),
+    ],
+)
+def test_absent_organization_is_only_needed_if_those_present_do_not_suffice(
+    absent: list[str], wanted: Network, needed: list[str]
+) -> None:
+    planned, planner = plan_changes(away(deploy(SPREAD), *absent), wanted)
+    assert list(planner.needed) == needed
+    assert needed or not {name for update in planned.updates for name in update.signers} & set(absent)
