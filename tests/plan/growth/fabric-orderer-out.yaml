@@ -7,9 +7,16 @@ change:
 expect:
   add:
   - east/supplychain-net/allchannel-update-3
+  - east/supplychain-net/allchannel-update-4
   change:
     east/supplychain-net/allchannel:
     - orderers
+    east/supplychain-net/peer0:
+    - global.containerChanges.peer0.env[0].value
+    east/supplychain-net/peer1:
+    - global.containerChanges.peer1.env[0].value
+    west/carrier-net/peer0:
+    - global.containerChanges.peer0.env[0].value
   remove:
   - east/supplychain-net/allchannel-update-2
   - east/supplychain-net/orderer5

@@ -22,6 +22,8 @@ expect:
     east/supplychain-net/audit:
     - consenters
     - orderers
+    east/supplychain-net/peer0:
+    - global.containerChanges.peer0.env
   refuse:
     channel allchannel: channel/allchannel
     channel audit: channel/audit

@@ -12,3 +12,9 @@ expect:
     east/supplychain-net/allchannel:
     - consenters
     - orderers
+    east/supplychain-net/peer0:
+    - global.containerChanges.peer0.env
+    east/supplychain-net/peer1:
+    - global.containerChanges.peer1.env
+    west/carrier-net/peer0:
+    - global.containerChanges.peer0.env

@@ -19,9 +19,13 @@ expect:
     - consenters
     east/supplychain-net/audit:
     - consenters
+    east/supplychain-net/peer0:
+    - global.containerChanges.peer0.env
     west/carrier-net/allchannel:
     - consenters
     - orderers
     west/carrier-net/audit:
     - consenters
     - orderers
+    west/carrier-net/peer0:
+    - global.containerChanges.peer0.env
