@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from bevel_tui.platforms.common.absence import make_need
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.service_names import refuse_naming_change
@@ -74,6 +75,7 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
         elif has_system_channel(wanted):
             yield from _check_consortium(recorded_state, channel.name, channel.participants)
     yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(recorded_state, one))
+    yield from (make_need(name, reason) for name, reason in planner.needed.items())
     yield from compare_with_ledger(recorded_state, wanted).effects
     yield from _describe_channels(recorded_state, planned, wanted)
     yield from describe_changes(consenter_changes, planned, wanted)
@@ -213,7 +215,7 @@ def _describe_unsigned(recorded_state: PermanentFacts, unsigned: UnsignedUpdate)
             "The channel's orderers can no longer be changed"
         )
         yield make_effect("consenter-stays", name, sentence, "warning")
-    elif not update.orderer and any(
+    elif update.kind == "member" and any(
         c.name == channel and name in c.participants for c in channels(recorded_state.applied)
     ):
         sentence = f"{name} remains in channel {channel} with valid keys: {shortfall}. No new organization can join the channel afterwards"
@@ -235,7 +237,7 @@ def _describe_channels(recorded_state: PermanentFacts, planned: ChannelHistory, 
             sentence = f"bevel-tui no longer manages channel {channel.name}; it remains on its orderers and peers"
             yield make_effect("channel-unmanaged", channel.name, sentence, "warning")
     for update in planned.updates:
-        if update.state != "done" and update.channel in names and not update.partner and not update.orderer:
+        if update.state != "done" and update.channel in names and not update.partner and update.kind == "member":
             yield _describe_member_update(update)
 
 

@@ -19,6 +19,7 @@ def describe_changes(changes: Sequence[ConsenterChange], planned: ChannelHistory
     """Yield the effects of a deployment on the consenters. `planned` is the history after it."""
     yield from _describe_consenters(changes, joins=True)
     yield from _describe_consenters(changes, joins=False)
+    yield from _describe_undone_admissions(planned, wanted)
     yield from _describe_disclosures(changes, planned, wanted)
     yield from _describe_signers(changes)
     yield from _advise_partners(changes, wanted)
@@ -63,6 +64,20 @@ _CONSENTER_SENTENCES = {
         "{orderers} were removed as consenters of {where}",
     ),
 }
+
+
+def _describe_undone_admissions(planned: ChannelHistory, wanted: Network) -> Iterator[Effect]:
+    """Yield an effect for each organization that leaves the Orderer group without having had a consenter."""
+    managed = {channel.name for channel in channels(wanted)}
+    channels_by_owner: dict[str, list[str]] = {}
+    for update in planned.updates:
+        if update.kind == "group" and update.is_awaited and not update.joins and update.channel in managed:
+            channels_by_owner.setdefault(update.organization, []).append(update.channel)
+    for owner, names in channels_by_owner.items():
+        group = f"the ordering organizations of {_name_channels(names)}"
+        yield make_effect(
+            "ordering-organization-leaves", owner, f"{owner} leaves {group}", result=f"{owner} left {group}"
+        )
 
 
 def _describe_disclosures(

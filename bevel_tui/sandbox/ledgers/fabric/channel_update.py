@@ -8,14 +8,28 @@ from __future__ import annotations
 
 import base64
 import json
+from dataclasses import asdict
 from typing import Any
 
 from bevel_tui.platforms.fabric.channel_update_chart import NOTHING, UPDATE_KEY
 from bevel_tui.platforms.fabric.organization_file import OrganizationFile
-from bevel_tui.sandbox.ledgers.fabric.channels import fetch_simulated_channel, require_msp
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.channels import require_msp
+from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, digest
+from bevel_tui.sandbox.ledgers.fabric.orderer_client import OrdererClient
+from bevel_tui.sandbox.ledgers.fabric.ordering_update import (
+    CHANGES,
+    OrderingChange,
+    apply_change,
+    compute_change,
+    describe_msp_conflict,
+    find_objection,
+    wait_until_safe,
+)
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
-from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
+
+#: the part of member_joins.sh that takes the MSP from the Orderer group
+_COPIES_MSP = ".values.MSP |= ($ordering // .)"
 
 
 async def update(context: PodContext) -> None:
@@ -26,7 +40,7 @@ async def update(context: PodContext) -> None:
     name = context.env.get("CHANNEL_NAME", "")
     member = context.env.get("MEMBER", "")
     joins = context.env.get("JOINS") == "true"
-    if "orderer fetch config block.pb" not in context.args:
+    if context.env.get("CHANGE") == "spent":
         context.log(f"Nothing to do: an earlier deployment made this update of {name}.")
         await _store_update(context, NOTHING)
         return
@@ -37,43 +51,76 @@ async def update(context: PodContext) -> None:
         context.log(f"Nothing to do: {member} is not in {name}.")
         await _store_update(context, NOTHING)
         return
-    channel = await fetch_simulated_channel(context, context.files.get("/crypto/msp/cacerts/ca.crt", b""))
+    client = OrdererClient(context)
+    try:
+        channel = await client.find_channel()
+    except ContainerFailed:
+        if context.env.get("IS_OPTIONAL") != "true":
+            raise
+        context.log(f"{member} reaches no orderer of {name}, so the others remove its endpoints.")
+        await _store_update(context, NOTHING)
+        return
     if "ADDRESS_PATH" in context.env:
         _restore_addresses(context, channel)
         await _store_update(context, NOTHING)
         return
-    orderer = f"{context.env['ORDERER_HOST']}:{context.env['ORDERER_PORT']}" if "ORDERER_HOST" in context.env else ""
-    removed_orderer = context.env.get("ORDERER_NAME", "")
-    if removed_orderer:
-        orderer = next(
-            (address for address in channel.consenters if address.startswith(f"{removed_orderer}.")), removed_orderer
-        )
-    batch_values = json.loads(context.env.get("BATCH", "{}")).values()
-    batch = {key: item for value in batch_values for key, item in value["value"].items()}
-    subject = "its batch settings" if batch else orderer or member
-    if batch:
-        is_done = batch.items() <= channel.batch.items()
-    else:
-        is_done = ((orderer in channel.consenters) if orderer else (member in channel.members)) == joins
-    if is_done:
+    subject = _name_subject(context)
+    change = _compute_change(context, channel, received_update)
+    if change is None:
         context.log(f"Nothing to do: the configuration of {name} says so of {subject} already.")
         await _store_update(context, NOTHING)
         return
-    received = None if received_update is None else _read_update(context, received_update)
-    header = {"channel": name, "member": member, "joins": joins, "orderer": orderer, "sequence": channel.sequence}
-    change = _make_change(context, member, orderer, received) if joins else {}
-    document = {"simulated": True, "batch": batch, "leaver": removed_orderer, **header, **change, "signatures": {}}
-    if received is not None:
+    header = {"channel": name, "member": member, "joins": joins, "sequence": channel.sequence}
+    document = {"simulated": True, **header, **change, "signatures": {}}
+    if received_update is not None:
+        received = _read_update(context, received_update)
         document["signatures"] = received.get("signatures", {})
         document["sequence"] = received.get("sequence")  # `_submit_update` rejects an outdated update
         if received != document:
             raise context.fail(f"The update of {name} changes something else than {subject}: not signed.")
+    awaited = []
+    if "ordering" in document:
+        awaited = await wait_until_safe(context, client, channel, OrderingChange(**document["ordering"]))
     document["signatures"][context.env.get("CORE_PEER_LOCALMSPID", "")] = admin
     if "orderer update -f update.pb" in context.args:
         _submit_update(context, channel, document)
+        await client.wait_until_active(channel, len(awaited), awaited)
     else:
         context.log(f"{context.env.get('CORE_PEER_LOCALMSPID')} has signed the update of {name}.")
     await _store_update(context, base64.b64encode(json.dumps(document, sort_keys=True).encode()).decode())
+
+
+def _name_subject(context: PodContext) -> str:
+    env = context.env
+    if "BATCH" in env:
+        return "its batch settings"
+    if "ORDERER_HOST" in env:
+        return f"{env['ORDERER_HOST']}:{env['ORDERER_PORT']}"
+    return env.get("ORDERER_NAME") or env.get("MEMBER", "")
+
+
+def _compute_change(
+    context: PodContext, channel: SimulatedChannel, received_update: bytes | None
+) -> dict[str, Any] | None:
+    """Return the fields that describe the Job's change, or None if the configuration already is as wanted."""
+    env = context.env
+    has_content = received_update is not None and received_update.strip() != NOTHING.encode()
+    received = _read_update(context, received_update) if received_update and has_content else None
+    if env.get("CHANGE") in CHANGES:
+        previous = None if received_update is None else (received or {}).get("ordering", {})
+        change = compute_change(context, channel, previous)
+        return None if change is None else {"ordering": asdict(change)}
+    if "BATCH" in env:
+        batch = {key: item for value in json.loads(env["BATCH"]).values() for key, item in value["value"].items()}
+        return None if batch.items() <= channel.batch.items() else {"batch": batch}
+    joins = env.get("JOINS") == "true"
+    if (env["MEMBER"] in channel.members) == joins:
+        return None
+    if not joins:
+        return {}
+    if received_update is not None and not env.get("DEFINITION"):  # a signer without a copy trusts the update's
+        return {key: (received or {}).get(key) for key in ("admin", "authority", "ca", "revocations", "anchor")}
+    return _define_member(context, channel)
 
 
 def _restore_addresses(context: PodContext, channel: SimulatedChannel) -> None:
@@ -90,19 +137,9 @@ def _restore_addresses(context: PodContext, channel: SimulatedChannel) -> None:
     context.log(f"Successfully submitted channel update\nChannel {channel.name} is updated.")
 
 
-def _make_change(context: PodContext, member: str, orderer: str, received: dict[str, Any] | None) -> dict[str, Any]:
-    """Return what a new member or orderer adds to the configuration.
-
-    Like the real Job, a signer that has no copy of the certificates takes them from the `received` update.
-    """
-    if received is not None and not context.env.get("DEFINITION"):
-        keys = ("certificate",) if orderer else ("admin", "authority", "ca", "anchor")
-        return {key: received.get(key) for key in keys}
-    if orderer:
-        certificate = context.files.get("/certificate/servercrt", b"")
-        if b"BEGIN CERTIFICATE" not in certificate:
-            raise context.fail("sh: can't open /certificate/servercrt: no such file", 2)
-        return {"certificate": context.world.ledger(Ledgers).store_certificate(certificate)}
+def _define_member(context: PodContext, channel: SimulatedChannel) -> dict[str, Any]:
+    """Return what a new member adds to the configuration. The MSP of an ordering organization is copied."""
+    member = context.env["MEMBER"]
     file = f"/definition/{context.env.get('DEFINITION', '')}"
     try:
         defined = json.loads(context.files.get(file, b""))
@@ -116,7 +153,9 @@ def _make_change(context: PodContext, member: str, orderer: str, received: dict[
     port = context.env.get("ANCHOR_PORT", "")
     if not host or not port.isdigit():
         raise context.fail("jq: invalid JSON text passed to --argjson", 2)
-    digests = {key: defined.get(key, "") for key in ("admin", "authority", "ca")}
+    digests = {key: defined.get(key, "") for key in ("admin", "authority", "ca")} | {"revocations": []}
+    if member in channel.ordering and _COPIES_MSP in context.args:
+        digests = channel.define(member)
     return {**digests, "anchor": f"{host}:{port}"}
 
 
@@ -135,81 +174,57 @@ def _submit_update(context: PodContext, channel: SimulatedChannel, document: dic
     """
     name = document["channel"]
     member = document["member"]
-    orderer = document["orderer"]
     error_prefix = (
         f"Error: got unexpected status: BAD_REQUEST -- error applying config update to existing channel '{name}'"
     )
-    batch = document["batch"]
-    group = f"/Channel/{'Orderer' if orderer or batch else 'Application'}"
+    ordering = OrderingChange(**document["ordering"]) if "ordering" in document else None
+    is_application = ordering is None and "batch" not in document
+    group = f"/Channel/{'Application' if is_application else 'Orderer'}"
     if not channel.led:
         raise context.fail("Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
-    if not batch and document["sequence"] != channel.sequence:  # Batch settings are versioned separately.
+    # Batch settings and endpoints are versioned separately.
+    is_versioned = is_application or (ordering is not None and ordering.needs_majority)
+    if is_versioned and document["sequence"] != channel.sequence:
         raise context.fail(
             f"{error_prefix}: error authorizing update: error validating ReadSet: readset expected key [Group]  {group} at "
             f"version {document['sequence']}, but got version {channel.sequence}"
         )
-    administrators = channel.ordering if orderer or batch else channel.members
+    administrators = channel.members if is_application else channel.ordering
     signed = {msp for msp, admin in document["signatures"].items() if administrators.get(msp) == admin}
-    is_allowed = len(signed) * 2 > len(administrators) if orderer or batch else channel.allows("Admins", signed)
-    if not is_allowed:
+    is_allowed = channel.allows("Admins", signed) if is_application else len(signed) * 2 > len(administrators)
+    if not is_allowed and (ordering is None or ordering.needs_majority):
         raise context.fail(
             f"{error_prefix}: error authorizing update: error validating DeltaSet: policy for [Group]  {group} "
             f"not satisfied: implicit policy evaluation failed - {len(signed)} sub-policies were satisfied, but this "
             f"policy requires {len(administrators) // 2 + 1} of the 'Admins' sub-policies to be satisfied"
         )
-    if orderer and member not in signed and not document.get("leaver"):
-        raise context.fail(f"{error_prefix}: policy for [Value]  {group}/{member}/Endpoints not satisfied")
-    write_configuration(context, channel, _apply_update(channel, document), sorted(signed))
+    if ordering is not None and (objection := find_objection(context.world, channel, member, ordering, signed)):
+        raise context.fail(f"{error_prefix}: {objection}")
+    if "authority" in document and not channel.agrees_with(member, document):
+        raise context.fail(f"{error_prefix}: {describe_msp_conflict(member)}")
+    channel.sequence += is_versioned
+    changed = _apply_update(channel, document) if ordering is None else apply_change(channel, member, ordering)
+    write_configuration(context, channel, changed, sorted(signed))
     context.log(f"Successfully submitted channel update\nChannel {name} is updated.")
 
 
 def _apply_update(channel: SimulatedChannel, document: dict[str, Any]) -> list[str]:
-    """Apply an update to the channel and return the configuration paths that changed."""
-    batch = document["batch"]
-    if batch:
+    """Apply an update of the members or the batch settings, and return the configuration paths that changed."""
+    if batch := document.get("batch"):
         channel.batch |= batch
         return sorted({"Orderer/BatchTimeout" if key == "timeout" else "Orderer/BatchSize" for key in batch})
-    channel.sequence += 1
-    if document["orderer"]:
-        _update_consenters(channel, document)
-        return ["Orderer/ConsensusType"]
     member = document["member"]
     if "partner" in document:
         channel.members[member] = ""
         channel.partners[member] = OrganizationFile(json.dumps(document["partner"])).msp
     elif document["joins"]:
-        channel.members[member] = document["admin"]
-        channel.authority_keys[member] = document["authority"]
-        channel.authorities[member] = document["ca"]
+        channel.admit(channel.members, member, document)
         channel.addresses[f"Application/{member}/AnchorPeers"] = [document["anchor"]]
     else:
-        del channel.members[member]
+        channel.expel(channel.members, member)
         channel.addresses.pop(f"Application/{member}/AnchorPeers", None)
         channel.partners.pop(member, None)
-        channel.revocations.pop(member, None)
-        channel.authority_keys.pop(member, None)
     return [f"Application/{member}"]
-
-
-def _update_consenters(channel: SimulatedChannel, document: dict[str, Any]) -> None:
-    key = f"Orderer/{document['member']}/Endpoints"
-    channel.addresses[key] = [address for address in channel.addresses.get(key, ()) if address != document["orderer"]]
-    if document["joins"]:
-        channel.consenters[document["orderer"]] = document["certificate"]
-        channel.addresses[key].append(document["orderer"])
-        channel.known_orderers[document["orderer"]] = document["certificate"]
-        channel.uncontacted.add(document["certificate"])
-        if document["certificate"] in channel.evicted:
-            channel.evicted.remove(document["certificate"])
-            channel.orderers.add(document["certificate"])
-        return
-    removed = channel.consenters.pop(document["orderer"])
-    if removed in channel.orderers:
-        channel.orderers.remove(removed)
-        channel.evicted.add(removed)
-    zone = document["orderer"].partition(".")[2]
-    if document.get("leaver") and all(address.partition(".")[2] != zone for address in channel.consenters):
-        del channel.ordering[document["member"]]
 
 
 async def _store_update(context: PodContext, encoded: str) -> None:

@@ -7,6 +7,7 @@ from typing import Any
 
 from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, Ledgers, digest
+from bevel_tui.sandbox.ledgers.fabric.orderer_client import list_added_roots
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 
 
@@ -49,7 +50,8 @@ async def fetch_join_block(
 async def _fetch_chain(context: PodContext, block: Mapping[str, Any], address: str) -> ChannelCopy | None:
     """Return an orderer's blocks up to its last configuration block, or None if it responds with NOT_FOUND."""
     ledgers = context.world.ledger(Ledgers)
-    roots = b"\n".join(ledgers.certificates[block["organizations"][msp]["authority"]] for msp in block["orderer"])
+    founding = (ledgers.certificates[block["organizations"][msp]["authority"]] for msp in block["orderer"])
+    roots = b"\n".join((*founding, *list_added_roots(context)))
     failure = f"failed to create deliver client for orderer: orderer client failed to connect to {address}"
     orderer = digest(await context.connect(address, roots, failure, blocks.ORDERER_PORT))
     channel = ledgers.channels.get(block["channel"])
@@ -57,7 +59,9 @@ async def _fetch_chain(context: PodContext, block: Mapping[str, Any], address: s
         return None
     if orderer not in replication.read_channel(context.world, channel, orderer).consenters.values():
         return None  # Followers serve no blocks.
-    if context.env.get("CORE_PEER_LOCALMSPID") not in block["organizations"]:
+    if not replication.read_channel(context.world, channel, orderer).has_organization(
+        context.env["CORE_PEER_LOCALMSPID"]
+    ):
         raise context.fail("can't read the block: &{FORBIDDEN}")
     written = replication.read_copy(context.world, channel, orderer).blocks
     numbers = [number for number, one in enumerate(written, start=1) if "changed" in one.transaction]

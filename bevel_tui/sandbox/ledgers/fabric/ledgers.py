@@ -191,6 +191,32 @@ class SimulatedChannel:
         """Return whether either group has the MSP, which lets it read blocks."""
         return msp in self.members or msp in self.ordering
 
+    def define(self, msp: str) -> dict[str, Any]:
+        """Return the current definition of an MSP that is in either group."""
+        return {
+            "admin": self.members.get(msp) or self.ordering.get(msp, ""),
+            "authority": self.authority_keys.get(msp, ""),
+            "ca": self.authorities.get(msp, ""),
+            "revocations": sorted(self.revocations.get(msp, ())),
+        }
+
+    def agrees_with(self, msp: str, definition: Mapping[str, Any]) -> bool:
+        """Return whether a definition can be added to a group, which requires the other group to have none or the same."""
+        return not self.has_organization(msp) or self.define(msp).items() <= definition.items()
+
+    def admit(self, group: dict[str, str], msp: str, definition: Mapping[str, Any]) -> None:
+        """Add an MSP to `members` or to `ordering`."""
+        group[msp] = definition["admin"]
+        self.authority_keys[msp] = definition["authority"]
+        self.authorities[msp] = definition["ca"]
+
+    def expel(self, group: dict[str, str], msp: str) -> None:
+        """Remove an MSP from `members` or from `ordering`."""
+        del group[msp]
+        if not self.has_organization(msp):
+            self.revocations.pop(msp, None)
+            self.authority_keys.pop(msp, None)
+
     def is_served_by(self, orderer: str) -> bool:
         """Return whether an orderer delivers blocks and accepts transactions. A follower does neither."""
         return orderer in self.orderers and orderer in self.consenters.values()
