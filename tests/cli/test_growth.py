@@ -108,7 +108,7 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
 
     # an organization leaves: its neighbours in the cluster stay as they are
     operator.document["organizations"].pop()
-    operator.refused("broker", "member-broker-1")
+    operator.refused("--allow-destructive broker")
     before = versions(kubeconfig)
     events = operator.deploy("--allow-destructive", "broker")
     assert applied(events)["member-broker-1"] == "uninstall"

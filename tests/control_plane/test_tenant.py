@@ -81,7 +81,7 @@ def test_a_team_needs_no_cluster_wide_right(
         preset.write_text(json.dumps(PRESET))
         apply_roles(plane, run("doctor", "--roles", "east"))
         require_label(plane)
-        assert "pods.labels" in run("plan", "--diff", *charts, expected=1)
+        assert "pods.labels" in run("plan", "--diff", "-o", "wide", *charts, expected=1)
         preset.write_text(json.dumps({**PRESET, "pods": {"size": "small", "labels": {"team": "a"}}}))
         run("deploy", "--yes", "--timeout", "150s", *charts)
         assert plane.request("GET", "/api/v1/namespaces/team-records/configmaps/bevel-tui-team")

@@ -144,7 +144,7 @@ def travel(before, after):
         there = propose_with_consent(world, network(after))
     except (BevelError, ValidationError):
         return None
-    if there is None:
+    if there is None or list_volume_obstacles(there):
         return None
     announced = announce_permanent_changes(there)
     assert [each.name for each in announced.effects if each.is_guarded] == [
@@ -158,16 +158,18 @@ def travel(before, after):
     obstacles = [back.error.details or back.error.message] if back.error else []
     obstacles += [str(each) for each in list_image_effects(back) if each.is_guarded]
     obstacles += [str(each) for each in back.effects if "-stays" in each.code or each.code.endswith("-unmanaged")]
-    for _, step in list_changed(back):
-        obstacles += [each.cause for each in check_shrinking(back, step)]
+    obstacles += list_volume_obstacles(back)
     return [effect for effect in effects if effect.is_permanent], obstacles
 
 
-def check_shrinking(proposal, step):
-    """Run the check of volumes, unless it would ask the cluster whether a claim can grow."""
-    if announce_grown_volumes(proposal.running, [step]):
-        return []
-    return check_volume_changes(proposal.running, step.cluster, [step], proposal.former_steps)
+def list_volume_obstacles(proposal):
+    """Run the check of volumes, except where it would ask the cluster whether a claim can grow."""
+    causes = []
+    for _, step in list_changed(proposal):
+        if not announce_grown_volumes(proposal.running, [step]):
+            problems = check_volume_changes(proposal.running, step.cluster, [step], proposal.former_steps)
+            causes += [problem.cause for problem in problems]
+    return causes
 
 
 @pytest.mark.parametrize(("before", "after"), list(list_edits()))

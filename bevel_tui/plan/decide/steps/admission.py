@@ -48,7 +48,7 @@ def check_admission(proposal: Proposal) -> Proposal:
         return proposal
     rejection = BevelError(
         Code.NOT_ADMITTED,
-        "The clusters would reject part of this deployment. Nothing was changed.",
+        "The clusters would reject part of this deployment.",
         details=tuple(_describe_obstacles(certain)),
         remedy="\n".join(dict.fromkeys(each.remedy for each in certain)),
     )
