@@ -192,6 +192,8 @@ def _list_step_rows(work: PendingWork, rows: Sequence[ChangeRow], covered_ids: C
             notable.append(step)
     if not rows:
         notable = [step for step in steps if step.kind != "handoff"] or steps
+    positions = {cluster.name: index for index, cluster in enumerate(work.proposal.network.clusters)}
+    notable.sort(key=lambda step: positions.get(step.cluster, len(positions)))
     return [_describe_step(work, step) for step in notable]
 
 

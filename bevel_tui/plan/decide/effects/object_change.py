@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Literal
 
 from bevel_tui.records.effects import locate_in_cluster
 from bevel_tui.records.kubernetes.changed_objects import WORKLOADS
 from bevel_tui.records.kubernetes.comparison import FieldChange, compare_object
+from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.steps import ObjectRef
 
@@ -52,6 +53,12 @@ class ObjectChange:
     def is_deleted_manually(self) -> bool:
         """Whether the object was deployed, but is missing now."""
         return self.before is None and self.installed is not None
+
+
+def order_by_cluster(changes: Iterable[ObjectChange], network: Network) -> list[ObjectChange]:
+    """Sort changes by the preset's order of clusters. Clusters that have left the preset come last."""
+    positions = {cluster.name: index for index, cluster in enumerate(network.clusters)}
+    return sorted(changes, key=lambda change: (positions.get(change.cluster, len(positions)), change.cluster))
 
 
 def list_lost_fields(change: ObjectChange) -> list[FieldChange]:

@@ -175,7 +175,7 @@ def _group_outcomes(outcomes: Iterable[tuple[ObjectChange, _Outcome]]) -> list[E
 
 def _describe_group(outcome: _Outcome, changes: Sequence[ObjectChange]) -> Effect:
     names = join_names(sorted({name_object(change.ref) for change in changes}), most=_MAX_LISTED)
-    clusters = join_names(sorted({change.cluster for change in changes}))
+    clusters = join_names(list(dict.fromkeys(change.cluster for change in changes)))
     sentence = outcome.sentence.replace("{objects}", names).replace("{cluster}", clusters)
     result = outcome.result.replace("{objects}", names).replace("{cluster}", clusters)
     if outcome.is_loss and any(change.ref.kind == "Namespace" for change in changes):

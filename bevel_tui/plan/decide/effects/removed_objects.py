@@ -9,7 +9,7 @@ from functools import partial
 
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.effects.applied_objects import is_uninstalled, read_release_object
-from bevel_tui.plan.decide.effects.object_change import ObjectChange
+from bevel_tui.plan.decide.effects.object_change import ObjectChange, order_by_cluster
 from bevel_tui.plan.decide.effects.object_effects import list_object_effects
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import find_managing_tool
@@ -37,6 +37,7 @@ def add_removal_effects(proposal: Proposal) -> Proposal:
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)
     steps = [step for step in removal_order(proposal.all_steps) if cluster_of(step) in running.clusters]
     changes = _list_changes(proposal, [step for step in steps if step.id not in kept_ids], purge=proposal.command.purge)
+    changes = order_by_cluster(changes, proposal.network)
     # the pods are deleted too, so deleting their policy does not widen access
     effects = [effect for effect in list_object_effects(changes) if effect.code != "access-widens"]
     return replace(proposal, effects=(*proposal.effects, *effects))

@@ -10,7 +10,7 @@ from bevel_tui.network.services import list_services
 from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
 from bevel_tui.plan.decide.decision import Decision, pair_releases
 from bevel_tui.plan.decide.effects.applied_objects import list_applied_changes
-from bevel_tui.plan.decide.effects.object_change import ObjectChange, replaces_pods, starts_pods
+from bevel_tui.plan.decide.effects.object_change import ObjectChange, order_by_cluster, replaces_pods, starts_pods
 from bevel_tui.plan.decide.effects.object_effects import find_lost_change, list_object_effects, list_restart_effects
 from bevel_tui.plan.decide.effects.permanence.grown_volumes import announce_grown_volumes
 from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent_changes
@@ -38,6 +38,7 @@ def add_step_effects(proposal: Proposal) -> Proposal:
     """Add the effects of the decided steps, any refusals, and a notice for each manual change that is kept."""
     manual_changes = _find_manual_changes(proposal)
     changes = collect_each(lambda rule: rule(proposal), (list_applied_changes, list_removed_changes))
+    changes = order_by_cluster(changes, proposal.network)
     nodes = list_changed_nodes(proposal, changes)
     effects = list_step_effects(proposal, changes, nodes)
     for step in select_releases(proposal.plan.steps):
