@@ -55,7 +55,8 @@ async def test_arrows_pass_through_choices_without_choosing(monkeypatch, tmp_pat
     app, setup = wizard(monkeypatch, tmp_path, [ready("oslo")])
     async with running(app, (80, 24)) as pilot:
         await click(pilot, "New network ")
-        await click(pilot, "Options")
+        for _ in ("Ledger", "Gateway", "Organizations", "Options"):  # each step has a permanent question
+            await click(pilot, "Options")
         before = setup.draft.document()
         await pilot.press("down", "down", "down")
         assert setup.draft.document() == before

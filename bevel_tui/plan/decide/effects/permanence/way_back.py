@@ -10,7 +10,6 @@ from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState
 from bevel_tui.plan.decide.destructive_changes import describe_deletions, is_harmless, starts_new_ledger
 from bevel_tui.plan.decide.obsolete_releases import find_removal_steps
 from bevel_tui.plan.decide.option_effects import add_option_effects
@@ -41,7 +40,7 @@ _LASTING = {
 def announce_permanent_changes(proposal: Proposal) -> Proposal:
     """Mark the proposal's effects that last, and add a warning for each further obstacle on the way back."""
     former = proposal.former_state
-    new = proposal.new_record
+    new = proposal.new_state
     if former is None or new is None or starts_new_ledger(proposal.effects):
         return proposal
     if any(effect.kind == "never" for effect in proposal.effects):
@@ -54,7 +53,7 @@ def announce_permanent_changes(proposal: Proposal) -> Proposal:
     announcements = [_describe_closing(closed)] if closed else []
     has_run = former.is_complete or former.completed is not None
     if has_run and proposal.network != former.deployed:
-        way_back = _propose_way_back(proposal, former, new)
+        way_back = _propose_way_back(proposal, former)
         announced = {name for each in effects if each.is_permanent for name in (each.path, each.subject) if name}
         announced |= {f"organizations.{name}.exposure" for name in closed}
         announcements += _announce_additions(way_back, only_nodes=bool(announced))
@@ -72,8 +71,10 @@ def _mark_lasting(effect: Effect, added_organizations: Container[str]) -> Effect
     return replace(effect, kind=kind, reason=effect.reason + _LASTING[effect.code], is_one_way=True)
 
 
-def _propose_way_back(proposal: Proposal, former: PermanentFacts, new: RecordedState) -> Proposal:
+def _propose_way_back(proposal: Proposal, former: PermanentFacts) -> Proposal:
     """Return the effects and removals of deploying the previous preset once every step of `proposal` has succeeded."""
+    new = proposal.new_record
+    assert new is not None  # noqa: S101 - a deployment always has one
     releases = {step.id: Installed("done", step.values) for step in select_releases(proposal.plan.steps)}
     after_run = replace(new, created=frozenset(new.joined), leaving=()).settle(releases, "complete")
     effects = list_effects(after_run, former.deployed)
