@@ -101,25 +101,27 @@ async def renew(
     kubeconfig: str | None = None,
     cancel: Cancellation | None = None,
     new_keys: Sequence[str] = (),
+    allow_destructive: Sequence[str] = (),
 ) -> AsyncGenerator[Renewal, None]:
     """Renew this operator's certificates that expire in the next `within` seconds, one node at a time.
 
     A Fabric organization's CA is renewed along with them if it expires in less than 18 months, or if `authorities` is
     set. If `new_keys` lists users (``USER`` or ``ORGANIZATION/USER``), only those users get new keys, and their
-    certificates are revoked.
+    certificates are revoked. With ``ledger-pause`` in `allow_destructive`, nodes restart even if the ledger cannot spare
+    them because an organization is absent.
 
     Raises BevelError: lease-held, interrupted (after finishing the current identity), or step-failed if a node does
-    not work with its new certificates. Calling this again resumes the renewal.
+    not work with its new certificates. Calling this again resumes the renewal. If a cluster does not respond, the others
+    are renewed, and then cluster-unreachable is raised.
     """
     from bevel_tui.clusters.connect_clusters import cluster_error
     from bevel_tui.clusters.kube.client import ApiError
     from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
     from bevel_tui.operations.renewal.renew import renew as run
 
+    scope = RenewalScope(within, authorities, tuple(new_keys), tuple(allow_destructive))
     try:
-        async with aclosing(
-            run(network, RenewalScope(within, authorities, tuple(new_keys)), kubeconfig, cancel)
-        ) as renewals:
+        async with aclosing(run(network, scope, kubeconfig, cancel)) as renewals:
             async for renewal in renewals:
                 yield renewal
     except ApiError as error:  # for example, the login has expired

@@ -38,6 +38,12 @@ if TYPE_CHECKING:
     help="Replace this user's keys and revoke their certificates, without renewing anything else. Repeatable.",
 )
 @click.option("--dry-run", is_flag=True, help="Show what would be renewed without making changes.")
+@click.option(
+    "--allow-destructive",
+    metavar="NAME",
+    multiple=True,
+    help="With `ledger-pause`, restart nodes that the ledger cannot spare while an organization is absent.",
+)
 @options.kubeconfig
 @options.yes
 @options.output("text", "jsonl")
@@ -48,6 +54,7 @@ def command(
     ca: bool,
     new_keys: tuple[str, ...],
     dry_run: bool,
+    allow_destructive: tuple[str, ...],
     kubeconfig: str | None,
     yes: bool,
     output: str,
@@ -100,7 +107,15 @@ def command(
             return []
         confirm(_format_question(network, work, new_keys), yes=yes, details=list_renewal_pauses(network, work))
         with cancel_on_signals() as cancel:
-            run = api.renew(network, within, authorities=ca, new_keys=new_keys, kubeconfig=kubeconfig, cancel=cancel)
+            run = api.renew(
+                network,
+                within,
+                authorities=ca,
+                new_keys=new_keys,
+                kubeconfig=kubeconfig,
+                cancel=cancel,
+                allow_destructive=allow_destructive,
+            )
             async with aclosing(run) as renewals:
                 async for renewal in renewals:
                     print_renewal(renewal)

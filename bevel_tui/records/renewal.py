@@ -23,7 +23,8 @@ class Renewal(BaseModel):
     - ``renewed``: the new certificates work.
     - ``restored``: the new certificates did not work, so the old ones were restored.
 
-    `ends` is the earliest expiry time of the identity's certificates, in seconds since the epoch.
+    `ends` is the earliest expiry time of the identity's certificates, in seconds since the epoch. It is 0 in the
+    single ``left`` record of an organization whose cluster does not respond.
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid")

@@ -42,6 +42,8 @@ def list_renewal_pauses(network: Network, due: Sequence[Renewal]) -> tuple[str, 
 
 def describe_renewal(renewal: Renewal) -> Line:
     """Return a line that shows an identity's renewal state, its location and an explanation of the state."""
+    if not renewal.ends:
+        return ("not checked ", "yellow"), (f"{renewal.cluster}, {renewal.organization}: {renewal.text}", "")
     is_issued = renewal.state == "enrolled" and renewal.role in _ISSUED
     state, style, explanation = _ISSUED[renewal.role] if is_issued else _SENTENCES[renewal.state]
     place = f"{renewal.cluster}, {renewal.organization}: {_ROLES.get(renewal.role, renewal.role)} {renewal.name}"

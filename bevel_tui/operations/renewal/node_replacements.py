@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import AsyncGenerator, Sequence
+from collections.abc import AsyncGenerator, Collection, Sequence
 from contextlib import aclosing
 from dataclasses import replace
 from typing import NamedTuple
@@ -43,7 +43,7 @@ _READY_TIMEOUT_IF_DOWN = 90.0
 class DueNode(NamedTuple):
     """A node that is due for renewal, with its organization.
 
-    `ledger_node` is None if no service depends on the node.
+    `ledger_node` is None if no service depends on the node, or if the user accepts that they pause.
     """
 
     org: OrganizationRenewal
@@ -56,7 +56,10 @@ class DueNode(NamedTuple):
 
 
 async def replace_due_nodes(
-    organizations: Sequence[OrganizationRenewal], steps: Sequence[Step], stop_signal: StopSignal
+    organizations: Sequence[OrganizationRenewal],
+    steps: Sequence[Step],
+    stop_signal: StopSignal,
+    unguarded_ids: Collection[str] = (),
 ) -> AsyncGenerator[Renewal, None]:
     """Renew and restart the due nodes of the managed organizations. Raises the first BevelError that occurs.
 
@@ -68,6 +71,9 @@ async def replace_due_nodes(
         return
     stops = NodeStops(organizations[0].network, steps, {org.access.name: org.access for org in organizations})
     down, waiting = await _split_due_nodes(organizations, stops)
+    for index, due_node in enumerate(waiting):
+        if due_node.ledger_node is not None and due_node.ledger_node.id in unguarded_ids:
+            waiting[index] = due_node._replace(ledger_node=None)
     errors: list[BevelError] = []
     try:
         async with aclosing(replace_lanes([[node] for node in down], stops, stop_signal)) as reports:

@@ -7,23 +7,30 @@ each node must serve its new certificate and rejoin the ledger before the next o
 from __future__ import annotations
 
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Mapping, Sequence
-from contextlib import AbstractAsyncContextManager, aclosing
+from collections.abc import AsyncGenerator, AsyncIterator, Collection, Mapping, Sequence
+from contextlib import aclosing, asynccontextmanager
 from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial
 
+from bevel_tui.clusters.connect_clusters import close_connections, connect_responding
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
-from bevel_tui.operations.connections import open_clusters
+from bevel_tui.network.stop_rule import list_stoppable_nodes
 from bevel_tui.operations.renewal import self_signed
 from bevel_tui.operations.renewal.certificate_copies import replace_copies
 from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal, decide_renewal, list_due_renewals
 from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.operations.renewal.enrolment import enrol_identities
 from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
+from bevel_tui.operations.renewal.missing_organizations import (
+    approve_restarts,
+    list_unread,
+    require_all_clusters,
+    select_present,
+)
 from bevel_tui.operations.renewal.node_replacements import replace_due_nodes, replace_pod
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, reread_secrets
 from bevel_tui.operations.renewal.renewal_jobs import change_ledger, sign_with_ca
@@ -37,6 +44,7 @@ from bevel_tui.operations.renewal.secret_data import (
     write_new_certificates,
 )
 from bevel_tui.plan.observed.organization_certificates import CA_PERIOD, UNFINISHED, read_expiry, renewal_error
+from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate, lifetime
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, CertificateChange, EnrolledIdentity
 from bevel_tui.platforms.registry import platform
@@ -54,9 +62,14 @@ async def find_due_renewals(
     """
     if not _has_certificates(network, wanted):
         return ()
-    async with _connect_own_clusters(network, kubeconfig) as clusters:
-        proposal = await NetworkOperation(network, clusters).decide(partial(list_due_renewals, scope=wanted))
-    return tuple(proposal.list_reports())
+    async with _connect_own_clusters(network, kubeconfig) as (clusters, silent):
+        operation = NetworkOperation(select_present(network, silent), clusters)
+        reports = tuple((await operation.decide(partial(list_due_renewals, scope=wanted))).list_reports())
+    if wanted.new_keys:
+        return reports
+    if all(report.state != "due" for report in reports):
+        require_all_clusters(network, silent)
+    return (*reports, *list_unread(network, silent))
 
 
 async def renew(
@@ -65,38 +78,66 @@ async def renew(
     """Renew the certificates that `find_due_renewals` lists, after finishing any interrupted renewals.
 
     If a node does not work with its new certificates, the old ones are restored and BevelError(step-failed) is raised.
+    If a cluster does not respond, the other organizations are renewed first, and then its BevelError is raised.
     """
     if not _has_certificates(network, wanted):
         return
     stop_signal = StopSignal(cancel)
-    async with (
-        _connect_own_clusters(network, kubeconfig) as clusters,
-        NetworkOperation(network, clusters).hold(partial(decide_renewal, scope=wanted), stop_signal) as proposal,
-    ):
-        for line in proposal.list_reports():
-            yield line
-        async with aclosing(execute(proposal, clusters, stop_signal, wanted)) as reports:
-            async for line in reports:
+    async with _connect_own_clusters(network, kubeconfig) as (clusters, silent):
+        operation = NetworkOperation(select_present(network, silent), clusters)
+        async with operation.hold(partial(decide_renewal, scope=wanted), stop_signal) as proposal:
+            restarting_ids = await _list_restarting_ids(proposal, clusters)
+            unguarded_ids = await approve_restarts(proposal, clusters, restarting_ids, wanted.allowed, time.time())
+            for line in proposal.list_reports():
                 yield line
+            async with aclosing(execute(proposal, clusters, stop_signal, wanted, unguarded_ids)) as reports:
+                async for line in reports:
+                    yield line
+    if not wanted.new_keys:
+        require_all_clusters(network, silent)
 
 
 def execute(
-    proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal, wanted: RenewalScope
+    proposal: RenewalProposal,
+    clusters: Mapping[str, ConnectedCluster],
+    stop_signal: StopSignal,
+    wanted: RenewalScope,
+    unguarded_ids: Collection[str] = (),
 ) -> AsyncGenerator[Renewal, None]:
-    """Perform the proposed renewals and yield each result. The caller must hold the Leases. Raises BevelError."""
+    """Perform the proposed renewals and yield each result. The caller must hold the Leases. Raises BevelError.
+
+    The nodes in `unguarded_ids` restart even if the ledger cannot spare them.
+    """
     if proposal.organizations:
-        return _renew_with_cas(proposal, clusters, stop_signal, wanted)
-    return self_signed.renew(proposal, clusters, stop_signal)
+        return _renew_with_cas(proposal, clusters, stop_signal, wanted, unguarded_ids)
+    return self_signed.renew(proposal, clusters, stop_signal, unguarded_ids)
 
 
-def _connect_own_clusters(
+@asynccontextmanager
+async def _connect_own_clusters(
     network: Network, kubeconfig: str | None
-) -> AbstractAsyncContextManager[dict[str, ConnectedCluster]]:
-    return open_clusters(network, {org.cluster for org in network.organizations if org.managed}, kubeconfig)
+) -> AsyncIterator[tuple[dict[str, ConnectedCluster], dict[str, BevelError]]]:
+    """Yield the connections, and the error of each cluster that does not respond."""
+    clusters, silent = await connect_responding(network, list_own_clusters(network), kubeconfig)
+    try:
+        yield clusters, silent
+    finally:
+        await close_connections(clusters.values())
+
+
+async def _list_restarting_ids(proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster]) -> set[str]:
+    if proposal.secrets:
+        return await self_signed.list_restarting_ids(proposal, clusters)
+    due = {(report.organization, report.name) for report in proposal.list_reports() if report.state == "due"}
+    return {node.id for node in list_stoppable_nodes(proposal.network) if (node.organization, node.release) in due}
 
 
 async def _renew_with_cas(
-    proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal, wanted: RenewalScope
+    proposal: RenewalProposal,
+    clusters: Mapping[str, ConnectedCluster],
+    stop_signal: StopSignal,
+    wanted: RenewalScope,
+    unguarded_ids: Collection[str],
 ) -> AsyncGenerator[Renewal, None]:
     organizations = [OrganizationRenewal.begin(org, clusters) for org in proposal.organizations]
     if wanted.new_keys:
@@ -108,7 +149,7 @@ async def _renew_with_cas(
         yield line
     async for line in _renew_users_and_admins([org for org in organizations if org.due], stop_signal):
         yield line
-    async with aclosing(replace_due_nodes(organizations, proposal.steps, stop_signal)) as reports:
+    async with aclosing(replace_due_nodes(organizations, proposal.steps, stop_signal, unguarded_ids)) as reports:
         async for line in reports:
             yield line
     for org in organizations:

@@ -48,7 +48,10 @@ _MAX_COMMON_NAME_LENGTH = 64
 
 
 async def renew(
-    proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster], stop_signal: StopSignal
+    proposal: RenewalProposal,
+    clusters: Mapping[str, ConnectedCluster],
+    stop_signal: StopSignal,
+    unguarded_ids: Collection[str] = (),
 ) -> AsyncGenerator[Renewal, None]:
     """Renew the certificates in the proposal's Secrets. The caller must hold the Leases. Raises BevelError."""
 
@@ -62,7 +65,9 @@ async def renew(
         stop_signal.check()
         renewed_secrets.append(await _write_new_certificate(find_site(tls_secret), tls_secret))
         yield renewed_secrets[-1].report("enrolled")
-    async with aclosing(restart_certificate_users(proposal, clusters, renewed_secrets, stop_signal)) as reports:
+    async with aclosing(
+        restart_certificate_users(proposal, clusters, renewed_secrets, stop_signal, unguarded_ids)
+    ) as reports:
         async for line in reports:
             yield line
     for tls_secret in renewed_secrets:
@@ -133,6 +138,7 @@ async def restart_certificate_users(
     clusters: Mapping[str, ConnectedCluster],
     changed: Sequence[CertificateSecret],
     stop_signal: StopSignal,
+    unguarded_ids: Collection[str] = (),
 ) -> AsyncGenerator[Renewal, None]:
     """Replace the copies of the changed certificates in all managed namespaces, then restart the pods that use them.
 
@@ -160,7 +166,7 @@ async def restart_certificate_users(
             remarks = []
             workload = ObjectRef("apps/v1", "StatefulSet", name, namespace)
             node = stops.find_node(_find_step_id(steps, access.name, workload))
-            if node:
+            if node and node.id not in unguarded_ids:
                 async for stop_report in stops.wait_for_turn(node, stop_signal.check):
                     if stop_report.kind == "waits":
                         yield report.model_copy(update={"state": "due", "text": stop_report.text})
@@ -170,6 +176,18 @@ async def restart_certificate_users(
             if node:
                 stops.end_stop(node.id)
             yield report.model_copy(update={"text": " ".join(remarks)})
+
+
+async def list_restarting_ids(proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster]) -> set[str]:
+    """Return the step IDs of the releases whose pods the renewal will restart. Raises BevelError."""
+    network = proposal.network
+    steps = [step for step in proposal.steps if isinstance(step, ReleaseStep)]
+    step_ids = set()
+    for org in (org for org in network.organizations if org.managed):
+        for name in await evaluate_in(clusters[org.cluster], partial(_list_readers, network, org, proposal.secrets)):
+            workload = ObjectRef("apps/v1", "StatefulSet", name, namespace_of(network, org))
+            step_ids.add(_find_step_id(steps, org.cluster, workload))
+    return step_ids
 
 
 async def _replace_all_copies(access: ConnectedCluster, namespace: str, changed: Sequence[CertificateSecret]) -> None:

@@ -47,6 +47,8 @@ class RenewalScope:
     within: float
     authorities: bool = False
     new_keys: tuple[str, ...] = ()
+    #: the ``--allow-destructive`` values
+    allowed: tuple[str, ...] = ()
 
 
 def list_due_organizations(

@@ -24,8 +24,8 @@ CHANGES_PENDING = "changes-pending"
 
 def find_last_states(proposal: Proposal, recorded_state: RecordedState) -> dict[str, RecordedState]:
     """Return the last state of each organization that may lack changes of an earlier deployment."""
-    own = [one for one in recorded_state.applied.organizations if one.name in recorded_state.last_states]
-    last_states = {one.name: recorded_state.last_states[one.name] for one in own}
+    foreign = {one.name for one in proposal.network.organizations if not one.managed}  # a bundle may list them
+    last_states = {name: state for name, state in recorded_state.last_states.items() if name not in foreign}
     if recorded_state.completed is not None:  # nothing shows how far a cluster that is away got with the last run
         completed_state = replace(recorded_state, applied=recorded_state.completed)
         for organization in recorded_state.applied.organizations:
@@ -70,7 +70,7 @@ def record_pending_steps(proposal: Proposal, removals: Sequence[Step]) -> Propos
             pending[name] = (*pending.get(name, ()), step.id)
     last_states = find_last_states(proposal, former_record)
     # the organizations that catch up in this run keep their entries until it is complete
-    names = [one.name for one in proposal.network.organizations if not proposal.is_absent(one.name)]
+    names = [one.name for one in proposal.network.organizations if one.managed and not proposal.is_absent(one.name)]
     returning = {name: former_record.pending[name] for name in names if name in former_record.pending}
     states = {name: last_states.get(name, former_record) for name in (*returning, *pending)}
     new_record = replace(new_record, pending=returning | pending, last_states=states)

@@ -6,7 +6,7 @@ the run would bring back.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from bevel_tui.network import stop_rule
@@ -125,7 +125,8 @@ def _list_down_organizations(proposal: Proposal) -> Iterator[Effect]:
     for organization in proposal.own_organizations:
         own = [decisions.get(node.id, NOTHING) for node in nodes if node.organization == organization.name]
         if own and changing and organization.cluster not in changing and not any(one.ready for one in own):
-            yield _describe_stall(proposal, organization.name, "none of its nodes is ready", [organization.name])
+            left_out = {organization.name, *proposal.command.left_alone}
+            yield describe_stall(proposal.network, organization.name, "none of its nodes is ready", left_out)
 
 
 def _list_stalled_jobs(proposal: Proposal, cut_off: Collection[str]) -> Iterator[Effect]:
@@ -136,7 +137,8 @@ def _list_stalled_jobs(proposal: Proposal, cut_off: Collection[str]) -> Iterator
         if step.organization in cut_off and decision.changes and needs_ledger:
             names[str(step.organization)] = None
     for name in names:
-        yield _describe_stall(proposal, name, "its nodes are cut off from the others", cut_off)
+        left_out = {*cut_off, *proposal.command.left_alone}
+        yield describe_stall(proposal.network, name, "its nodes are cut off from the others", left_out)
 
 
 def _list_halt_needs(proposal: Proposal, states: ServiceStates) -> Iterator[Effect]:
@@ -152,9 +154,9 @@ def _list_halt_needs(proposal: Proposal, states: ServiceStates) -> Iterator[Effe
                 yield make_need(name, f"{service.name} has stopped without its {voters[0].role}s")
 
 
-def _describe_stall(proposal: Proposal, name: str, reason: str, stalled: Iterable[str]) -> Effect:
-    left_out = {*stalled, *proposal.command.left_alone}
-    others = [one.name for one in proposal.own_organizations if one.name not in left_out]
-    words = {"network": proposal.network.name, "others": " ".join(f"--as {other}" for other in others)}
+def describe_stall(network: Network, name: str, reason: str, left_out: Collection[str]) -> Effect:
+    """Return an effect that refuses to wait for an organization, and suggests a run without those in `left_out`."""
+    others = [one.name for one in network.organizations if one.managed and one.name not in left_out]
+    words = {"network": network.name, "others": " ".join(f"--as {other}" for other in others)}
     sentence = f"the run would have to wait for {name}, but {reason}"
     return Effect(action="change-part", code=ORGANIZATION_STALLED, organization=name, reason=sentence, words=words)
