@@ -137,7 +137,7 @@ def _leaves_unfinished(proposal: Proposal) -> bool:
     facts = proposal.former_state
     if facts is None or facts.is_complete:
         return False
-    return bool(proposal.skipped) or (bool(proposal.command.away) and facts.completed is None)
+    return bool(proposal.skipped) or (bool(proposal.absent_clusters) and facts.completed is None)
 
 
 async def _finish_catch_ups(run: Run, ctx: RunContext) -> None:

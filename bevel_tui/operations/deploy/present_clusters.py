@@ -18,13 +18,13 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import start_observation
+from bevel_tui.clusters.state.recorded_state_store import read_history
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.propose import list_used_clusters
 from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.observed import operators
-from bevel_tui.plan.observed.stored_records import inventory_ref
 from bevel_tui.plan.ownership import list_own_clusters
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 
 
 class Attendance(NamedTuple):
@@ -52,7 +52,7 @@ async def connect_present(network: Network, command: Command, kubeconfig: str | 
         opened, unusable = await connect_each(network, others, kubeconfig, connect)
         clusters |= opened
         for name, access in opened.items():
-            if error := await _find_read_error(access, network):
+            if error := await _find_obstacle(access, network):
                 unusable[name] = error
                 await close_connections([clusters.pop(name)])
     except BaseException:
@@ -69,9 +69,13 @@ async def connect_present(network: Network, command: Command, kubeconfig: str | 
     return Attendance(network, command, ordered)
 
 
-async def _find_read_error(access: ConnectedCluster, network: Network) -> BevelError | None:
+async def _find_obstacle(access: ConnectedCluster, network: Network) -> BevelError | None:
+    """Return why a cluster that is left out is of no use to the run, even for reading."""
     try:
-        await access.client.get(inventory_ref(network.name))
+        history = await read_history(access.client, network.name)
     except ApiError as error:
         return cluster_error(access.client, error)
+    if history.is_restored or not (history.inventory or history.founding):
+        message = f"Network {network.name} is not deployed in context {access.context!r}."
+        return BevelError(Code.CLUSTER_UNREACHABLE, message, remedy="Run the command without --as.")
     return None

@@ -54,9 +54,13 @@ async def run_step(ctx: RunContext, step: Step, hold: TaskHold, budget: float | 
     `budget` is the step's timeout in seconds, which also limits Helm's hooks. Set `again` when retrying a failed step,
     so that the clusters are re-read first.
     """
-    if not step.managed and step.id not in ctx.handoffs.awaited_steps and find_home(step) in ctx.proposal.command.away:
+    if (
+        not step.managed
+        and step.id not in ctx.handoffs.awaited_steps
+        and find_home(step) in ctx.proposal.absent_clusters
+    ):
         is_pending = any(step.id in step_ids for step_ids in ctx.proposal.pending.values())
-        note = f"cluster {find_home(step)} is away"
+        note = f"cluster {find_home(step)} takes no part in this run"
         return Result("skipped", f"pending: {note}" if is_pending else note, is_foreign=True)
     if not step.managed and step.id not in ctx.handoffs.awaited_steps:
         return Result("skipped", "run by another operator", is_foreign=True)

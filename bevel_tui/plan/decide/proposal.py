@@ -215,10 +215,17 @@ class Proposal:
 
     @property
     def reachable_network(self) -> Network:
-        """The network as the steps and checks treat it: an organization whose cluster is away is not managed."""
-        if not self.command.away:
+        """The network as the steps and checks treat it, without managing the organizations in `absent_clusters`."""
+        absent = self.absent_clusters
+        if not absent:
             return self.network
-        return seen_by(self.network, (organization.name for organization in self.own_organizations))
+        return seen_by(self.network, (one.name for one in self.own_organizations if one.cluster not in absent))
+
+    @property
+    def absent_clusters(self) -> set[str]:
+        """The clusters in which all of this operator's organizations are absent, so that no step runs there."""
+        own = [one for one in self.network.organizations if one.managed]
+        return {one.cluster for one in own} - {one.cluster for one in own if not self.is_absent(one.name)}
 
     @property
     def installed_steps(self) -> tuple[Step, ...]:

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.steps import AddressStep, CheckStep, HandoffStep, ReleaseStep, Step
@@ -24,12 +24,12 @@ def find_holder(network: Network, step: Step) -> str | None:
     return next((one.name for one in network.organizations if one.managed and one.cluster == find_home(step)), None)
 
 
-def is_absent_step(command: Command, step: Step) -> bool:
+def is_absent_step(proposal: Proposal, step: Step) -> bool:
     """Return whether the command cannot run one of this operator's steps, or must not."""
-    if not step.managed:
+    if not step.managed or not proposal.command.left_alone:
         return False
-    is_left_alone = step.organization in command.left_alone and not isinstance(step, HandoffStep)
-    return is_left_alone or find_home(step) in command.away
+    is_left_alone = proposal.is_absent(step.organization) and not isinstance(step, HandoffStep)
+    return is_left_alone or find_home(step) in proposal.absent_clusters
 
 
 def list_changed_steps(steps: Iterable[Step], former_steps: Iterable[Step]) -> list[Step]:
@@ -45,14 +45,15 @@ def _has_changed(step: Step, former: Step) -> bool:
     return replace(step, needs=former.needs, waits=former.waits, managed=former.managed) != former
 
 
-def unschedule_absent_steps(command: Command, steps: Sequence[Step], former_steps: Iterable[Step]) -> tuple[Step, ...]:
-    """Return the steps, changed so that the run neither performs nor waits for those in clusters that are away.
+def unschedule_absent_steps(proposal: Proposal) -> tuple[Step, ...]:
+    """Return the plan's steps, changed so that the run neither performs nor waits for those in absent clusters.
 
     The checks also skip the nodes that absent organizations have yet to install.
     """
-    former_ids = {step.id for step in former_steps}
-    absent = [step for step in steps if is_absent_step(command, step)]
-    away_ids = {step.id for step in absent if find_home(step) in command.away}
+    steps = proposal.plan.steps
+    former_ids = {step.id for step in proposal.former_steps}
+    absent = [step for step in steps if is_absent_step(proposal, step)]
+    away_ids = {step.id for step in absent if find_home(step) in proposal.absent_clusters}
     missing = {(step.organization, step.release) for step in select_releases(absent) if step.id not in former_ids}
     bypasses: dict[str, tuple[str, ...]] = {}
     scheduled = []

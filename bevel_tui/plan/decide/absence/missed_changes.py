@@ -26,10 +26,10 @@ def find_last_states(proposal: Proposal, recorded_state: RecordedState) -> dict[
     """Return the last state of each organization that may lack changes of an earlier deployment."""
     foreign = {one.name for one in proposal.network.organizations if not one.managed}  # a bundle may list them
     last_states = {name: state for name, state in recorded_state.last_states.items() if name not in foreign}
-    if recorded_state.completed is not None:  # nothing shows how far a cluster that is away got with the last run
+    if recorded_state.completed is not None:  # nothing shows how far an absent cluster got with the last run
         completed_state = replace(recorded_state, applied=recorded_state.completed)
         for organization in recorded_state.applied.organizations:
-            if organization.cluster in proposal.command.away:
+            if organization.cluster in proposal.absent_clusters:
                 last_states.setdefault(organization.name, completed_state)
     return last_states
 
@@ -59,7 +59,7 @@ def record_pending_steps(proposal: Proposal, removals: Sequence[Step]) -> Propos
     new_record = proposal.new_record
     if former_record is None or new_record is None:
         return proposal
-    absent = [step for step in proposal.plan.steps if is_absent_step(proposal.command, step)]
+    absent = [step for step in proposal.plan.steps if is_absent_step(proposal, step)]
     removals = [step for step in removals if not isinstance(step, HandoffStep)]
     pending: dict[str, tuple[str, ...]] = {}
     changed = list_changed_steps(absent, proposal.former_steps)

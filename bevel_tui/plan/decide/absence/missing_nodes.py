@@ -95,7 +95,7 @@ def find_lasting_shortfalls(
     shortfalls: dict[LedgerNode, QuorumShortfall] = {}
     for service, own_states in states.items():
         nodes = list(dict.fromkeys(service.quorum.list_nodes()))
-        for node in (node for node in nodes if node.id in restarting_ids):
+        for node in (node for node in nodes if node.id in restarting_ids and stop_rule.is_stoppable(node)):
             shortfall = stop_rule.find_quorum_shortfall([service], node, own_states)
             lasting = {one for one in shortfall.missing if one.organization in missing_names} if shortfall else set()
             if shortfall and lasting and not service.quorum.is_met(set(nodes) - lasting - {node}):

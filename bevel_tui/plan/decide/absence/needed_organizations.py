@@ -42,7 +42,7 @@ def leave_out_absent(proposal: Proposal) -> Proposal:
     if command.plan is not None or not (command.left_alone or is_catching_up):
         return proposal
     removals = proposal.removals
-    deferred = [step for step in removals.steps if is_absent_step(command, step)]
+    deferred = [step for step in removals.steps if is_absent_step(proposal, step)]
     needs = [
         *_list_founding_needs(proposal),
         *_list_removal_needs(proposal, deferred),
@@ -51,7 +51,7 @@ def leave_out_absent(proposal: Proposal) -> Proposal:
         *_list_record_needs(proposal),
     ]
     proposal = record_pending_steps(proposal, deferred)
-    steps = unschedule_absent_steps(command, proposal.plan.steps, proposal.former_steps)
+    steps = unschedule_absent_steps(proposal)
     return replace(
         proposal,
         plan=replace(proposal.plan, steps=steps),
@@ -153,7 +153,7 @@ def _list_record_needs(proposal: Proposal) -> Iterator[Effect]:
     facts = proposal.former_state
     if facts is None or can_change_records(proposal):
         return
-    present = [step for step in proposal.plan.steps if step.managed and not is_absent_step(proposal.command, step)]
+    present = [step for step in proposal.plan.steps if step.managed and not is_absent_step(proposal, step)]
     if proposal.removals.steps or list_changed_steps(present, proposal.former_steps):
         reason = "too few of your clusters respond to rule out that another run has changed the network"
         yield from (make_need(name, reason) for name in _list_away_names(proposal))
@@ -166,7 +166,7 @@ def _map_step_needs(proposal: Proposal) -> dict[str, tuple[Effect, ...]]:
     pending_ids = {step_id for step_ids in proposal.pending.values() for step_id in step_ids}
     needs: dict[str, list[Effect]] = {}
     for step in plan.steps if pending_ids else ():
-        if not step.managed or is_absent_step(proposal.command, step) or step.kind in ("check", "handoff"):
+        if not step.managed or is_absent_step(proposal, step) or step.kind in ("check", "handoff"):
             continue
         for earlier in _list_inputs(proposal, step):
             if earlier.id in pending_ids and _needs_result(step, earlier, former.get(earlier.id)):
