@@ -30,6 +30,7 @@ from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters,
 from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.watch.check_result_store import CheckResultStore
+from bevel_tui.plan.decide.absence.received_steps import omit_pending_changes
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.network_facts import read_recorded_state
@@ -286,8 +287,9 @@ class NetworkChecks:
         """
         watching = self._watching
         network = self._network
+        recorded_state = read_recorded_state(network, watching.founding(network.name))
         try:
-            plan = watching.planner(network, read_recorded_state(network, watching.founding(network.name)))
+            plan = omit_pending_changes(watching.planner(network, recorded_state), recorded_state, watching.planner)
         except BevelError:
             return
         reach = LiveReachability(network, RunOptions(kubeconfig=watching.kubeconfig, journal=False))

@@ -14,7 +14,7 @@ from typing import Protocol, TypeVar
 from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.plan.decide.placement_rules import explain_outsiders
 from bevel_tui.plan.observed.placement import NetworkSite, Standing, resolve_placement, select_named_sites, select_sites
-from bevel_tui.plan.observed.stored_records import StoredHistory
+from bevel_tui.plan.observed.stored_records import StoredHistory, select_current
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import Access
 
@@ -50,7 +50,8 @@ class WatchedNetwork:
 
         A site is the network's records in one context. `sites` must not be empty.
         """
-        newest_first = reversed(list(self.sites.values()))
+        current = select_current(site.history for site in self.sites.values())
+        newest_first = [site for site in reversed(list(self.sites.values())) if site.history in current]
         return max(newest_first, key=lambda site: (site.is_deployed, bool(site.history.inventory))).history
 
 

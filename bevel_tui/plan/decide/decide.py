@@ -21,6 +21,7 @@ from bevel_tui.plan.decide import (
     removals,
 )
 from bevel_tui.plan.decide.absence.needed_organizations import leave_out_absent
+from bevel_tui.plan.decide.absence.received_steps import omit_pending_changes
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.departures.review_departures import review_departures
 from bevel_tui.plan.decide.dropped_nodes import warn_about_dropped_nodes
@@ -60,6 +61,10 @@ def decide(network: Network, running: ObservedState, command: Command) -> Propos
         proposal = share_clusters(plan_command(network, running, command))
         if command.goal.runs_preset:
             proposal = leave_out_absent(correct_stuck_gateways(proposal))
+        elif not command.goal.changes_releases:
+            proposal = replace(
+                proposal, plan=omit_pending_changes(proposal.plan, proposal.former_state, command.planner)
+            )
     else:
         proposal = Proposal(command=command, running=running, network=network, plan=command.plan)
     goal = command.goal

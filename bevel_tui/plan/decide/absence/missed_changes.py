@@ -6,17 +6,16 @@ steps are planned from that state, so the ordinary rules know what it has, what 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.network.history import RecordedState
 from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step, list_changed_steps
-from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.text.pending_steps import name_pending_steps
 
 #: the `Effect.code` for changes that an absent organization has yet to receive
 CHANGES_PENDING = "changes-pending"
@@ -50,7 +49,12 @@ def restore_last_steps(
     positions = {step.id: position for position, step in enumerate(steps)}
     step_ids = {step.id for step in mixed}
     mixed.sort(key=lambda step: positions.get(step.id, len(positions)))
-    return tuple(replace(step, needs=tuple(need for need in step.needs if need in step_ids)) for step in mixed)
+    return tuple(_keep_needs(step, step_ids) for step in mixed)
+
+
+def _keep_needs(step: Step, step_ids: Container[str]) -> Step:
+    needs = tuple(need for need in step.needs if need in step_ids)
+    return replace(step, needs=needs, waits=tuple(wait for wait in step.waits if wait.step in step_ids))
 
 
 def record_pending_steps(proposal: Proposal, removals: Sequence[Step]) -> Proposal:
@@ -83,12 +87,3 @@ def _describe_pending(proposal: Proposal, name: str, step_ids: Sequence[str]) ->
     when = f"when cluster {cluster} is back" if cluster in proposal.command.away else "without --as"
     sentence = f"pending for {name}: {name_pending_steps(step_ids)}. To complete that, deploy again {when}"
     return make_effect(CHANGES_PENDING, name, sentence, "warning")
-
-
-def name_pending_steps(step_ids: Sequence[str]) -> str:
-    """Return a short list such as "peer1 and the removal of cc-assets"."""
-    names = []
-    for step_id in step_ids:
-        name = step_id.rpartition("/")[2]
-        names.append(f"the removal of {name}" if step_id.startswith(PREFIX) else name)
-    return join_names(dict.fromkeys(names), most=3)

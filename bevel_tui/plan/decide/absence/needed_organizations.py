@@ -17,7 +17,7 @@ from bevel_tui.plan.decide.absence.absent_steps import (
     list_changed_steps,
     unschedule_absent_steps,
 )
-from bevel_tui.plan.decide.absence.missed_changes import name_pending_steps, record_pending_steps
+from bevel_tui.plan.decide.absence.missed_changes import record_pending_steps
 from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_file, is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
@@ -30,6 +30,7 @@ from bevel_tui.platforms.common.quorums import Service
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, Effect
 from bevel_tui.records.steps import DnsStep, HandoffStep, ReleaseStep, Step
 from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.text.pending_steps import name_pending_steps
 
 #: the keys of chart values that say where and with which tools a Job runs, but not what it does
 _JOB_SETTINGS = frozenset({"image", "images", "podPolicy", "placement", "version"})

@@ -1,0 +1,70 @@
+"""Deployments of a Besu network with two validators in each of three clusters, while some of the clusters are away."""
+
+import pytest
+
+from tests.deployed import with_deployed_copy
+from tests.operations.deploy.absence.outages import complete, edit, outage, preview, refuse
+
+pytestmark = [pytest.mark.timeout(300), pytest.mark.repeated]
+
+BESU = "besu-three-clusters"
+LABELS = ("pods", {"labels": {"team": "ledger"}})
+MEMBER = ("organizations.1.besu.members", 2)
+
+
+@pytest.mark.parametrize(
+    ("changes", "reason"),
+    [
+        ((), "the other organizations have nothing to change"),
+        ((("platform.block_period", 3),), "all organizations must make the chain rule change together"),
+        ((("organizations.1.besu.validators", 1),), "the ledger needs 4 of 5 validators for this change"),
+        ((("organizations.2.besu.members", 0),), "this change removes its member-manufacturer-1"),
+        ((("platform.node_allowlist", True),), "carrier/admit-nodes has to wait for manufacturer/announce-nodes"),
+    ],
+    ids=["unchanged", "rules", "quorum", "removal", "allowlist"],
+)
+@with_deployed_copy(BESU)
+async def test_a_change_that_needs_the_absent_organization_is_refused(deployed, changes, reason):
+    async with outage(deployed, "north"):
+        refusal = await refuse(deployed, edit(deployed.network, *changes), allow_destructive=("ledger-pause",))
+    assert refusal.exit_code == 3
+    assert f"manufacturer is needed because {reason}" in refusal.error
+
+
+@with_deployed_copy(BESU)
+async def test_restarts_without_a_spare_validator_need_consent(deployed):
+    wanted = edit(deployed.network, LABELS)
+    async with outage(deployed, "north"):
+        assert (await refuse(deployed, wanted)).exit_code == 2
+        changed, _ = await complete(deployed, wanted, allow_destructive=("ledger-pause",))
+    assert {"east/supplychain-bes/validator-1", "west/carrier-bes/validator-carrier-2"} <= changed
+
+
+@with_deployed_copy(BESU)
+async def test_the_newest_record_wins_when_the_clusters_are_away_in_turn(deployed):
+    first = edit(deployed.network, ("organizations.1.besu.validators", 3))
+    second = edit(first, MEMBER)
+    async with outage(deployed, "north"):
+        await complete(deployed, first)
+    async with outage(deployed, "east"):
+        changed, _ = await complete(deployed, second)
+    assert "west/carrier-bes/validator-carrier-3" not in changed
+    assert "north/manufacturer-bes/admit-validators" in changed
+    changed, pending = await complete(deployed, second)
+    assert all(step.startswith("east/") for step in changed) and not pending
+
+
+@with_deployed_copy(BESU)
+async def test_the_previous_preset_drops_the_pending_changes(deployed):
+    async with outage(deployed, "north"):
+        await complete(deployed, edit(deployed.network, MEMBER, ("organizations.2.besu.members", 2)))
+    changed, pending = await complete(deployed, deployed.network, allow_destructive=("member-carrier-2",))
+    assert not pending and not [step for step in changed if "north/" in step]
+    assert not (await preview(deployed, deployed.network)).changes
+
+
+@with_deployed_copy(BESU)
+async def test_a_minority_of_the_clusters_cannot_change_the_network(deployed):
+    async with outage(deployed, "north"), outage(deployed, "east"):
+        refusal = await refuse(deployed, edit(deployed.network, MEMBER))
+    assert refusal.exit_code == 3 and "too few of your clusters respond" in refusal.error
