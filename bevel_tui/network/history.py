@@ -39,8 +39,6 @@ class RecordedState(PermanentFacts):
     has_created: bool = True
     #: whether facts that are missing from the record were recovered from the nodes; not stored
     is_recovered: bool = field(default=False, compare=False)
-    #: for each organization in `pending`, the state of the last deployment that it took part in
-    last_states: Mapping[str, RecordedState] = field(default_factory=dict, compare=False)
     #: raised by each deployment that changes the network while a cluster is away, so that its older record loses
     generation: int = field(default=0, compare=False)
 

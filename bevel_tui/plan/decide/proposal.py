@@ -13,7 +13,7 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.decide.absence.absence_errors import explain_absence
+from bevel_tui.plan.decide.absence_errors import explain_absence
 from bevel_tui.plan.decide.decision import Decision, ReturningNodes
 from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import PREFIX, RemovalSteps, list_added_steps

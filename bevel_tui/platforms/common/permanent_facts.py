@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any, Literal
+from typing import Any, Literal, Self
 
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.records.network import Cluster, Network, Organization
@@ -75,6 +75,8 @@ class PermanentFacts:
     absent: frozenset[str] = field(default=frozenset(), compare=False)
     #: the IDs of the steps that each organization has missed while it was absent. A removal's ID has a prefix
     pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict, compare=False)
+    #: for each organization in `pending`, the facts of the last deployment that it took part in
+    last_states: Mapping[str, Self] = field(default_factory=dict, compare=False)
 
     @property
     def deployed(self) -> Network:

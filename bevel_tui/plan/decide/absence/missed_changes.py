@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.permanent_facts import Facts
 from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step, list_changed_steps
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
@@ -21,7 +21,7 @@ from bevel_tui.records.text.pending_steps import name_pending_steps
 CHANGES_PENDING = "changes-pending"
 
 
-def find_last_states(proposal: Proposal, recorded_state: RecordedState) -> dict[str, RecordedState]:
+def find_last_states(proposal: Proposal, recorded_state: Facts) -> dict[str, Facts]:
     """Return the last state of each organization that may lack changes of an earlier deployment."""
     foreign = {one.name for one in proposal.network.organizations if not one.managed}  # a bundle may list them
     last_states = {name: state for name, state in recorded_state.last_states.items() if name not in foreign}
@@ -34,10 +34,10 @@ def find_last_states(proposal: Proposal, recorded_state: RecordedState) -> dict[
 
 
 def restore_last_steps(
-    recorded_state: RecordedState,
+    recorded_state: Facts,
     steps: tuple[Step, ...],
-    last_states: Mapping[str, RecordedState],
-    plan_state: Callable[[RecordedState], Plan],
+    last_states: Mapping[str, Facts],
+    plan_state: Callable[[Facts], Plan],
 ) -> tuple[Step, ...]:
     """Return the last deployment's steps, with those of each organization in `last_states` as it really has them."""
     if not last_states:

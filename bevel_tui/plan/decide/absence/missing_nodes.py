@@ -55,7 +55,8 @@ def check_missing_nodes(proposal: Proposal) -> Proposal:
     if down:
         return proposal.evaluate(down)
     may_be_cut_off = is_edit and len(proposal.running.clusters) > 1
-    if not (may_be_cut_off or (proposal.command.left_alone and (is_edit or restarting_ids))):
+    gone = {str(step.organization) for step in proposal.former_steps if step.is_gone}
+    if not (may_be_cut_off or ((proposal.command.left_alone or gone) and (is_edit or restarting_ids))):
         return proposal
     states = proposal.running.answer(NodeStatesOf(facts.deployed, proposal.former_steps))
     cut_off = list_cut_off_names(states) if is_edit else set()
@@ -63,6 +64,9 @@ def check_missing_nodes(proposal: Proposal) -> Proposal:
     if stalled:
         return proposal.evaluate(stalled)
     shortfalls = find_lasting_shortfalls(states, restarting_ids, {*proposal.command.left_alone, *cut_off})
+    # a forgotten cluster's voters count until they are removed, which happens after the restarts
+    voting = {service: own_states for service, own_states in states.items() if service.kind == "consensus"}
+    shortfalls |= find_lasting_shortfalls(voting, restarting_ids, gone)
     effects = describe_pauses(shortfalls)
     unguarded_ids = proposal.unguarded_ids | {node.id for node in shortfalls}
     return replace(proposal, effects=(*proposal.effects, *effects), unguarded_ids=unguarded_ids).evaluate(effects)

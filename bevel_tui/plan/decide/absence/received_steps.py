@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.decide.absence.missed_changes import restore_last_steps
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.graph import Plan
@@ -15,10 +15,10 @@ from bevel_tui.records.steps import CheckStep
 
 def omit_pending_changes(plan: Plan, facts: PermanentFacts | None, planner: Planner) -> Plan:
     """Return a deployed network's plan, with the steps of each organization as of its last deployment."""
-    if not isinstance(facts, RecordedState) or not facts.pending:
+    if facts is None or not facts.pending:
         return plan
     steps = restore_last_steps(
-        facts, plan.steps, facts.last_states, lambda state: planner(state.applied, state.after(state.applied))
+        facts, plan.steps, facts.last_states, lambda state: planner(state.applied, predict_facts(state, state.applied))
     )
     served = {endpoint.id for step in select_releases(steps) for endpoint in step.endpoints}
     received = []
