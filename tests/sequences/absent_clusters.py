@@ -28,7 +28,7 @@ STATES: dict[str, Steps] = {
 CHECKED = "checked:"
 COMPLETES = "a run either completes or changes nothing"
 
-_OWN_COMMANDS = ("deploy-as-present", "add-node-to-present", "forget-last-cluster")
+_OWN_COMMANDS = ("deploy-as-present", "add-node-to-present", "forget-last-cluster", "export-network-yaml")
 #: by platform, the edits that are tried. Those of an organization concern the absent one
 _EDITS = {
     "besu": ("pods.labels", "platform.block_period", "platform.node_allowlist", "organization.besu.members"),
@@ -38,7 +38,8 @@ _EDITS = {
 
 def list_commands(platform: str) -> Steps:
     """The operations that are executed in each of the `STATES`."""
-    return (*table.COMMANDS, *_OWN_COMMANDS, *(f"set:{path}" for path in _EDITS[platform]))
+    shared = [command for command in table.COMMANDS if not command.startswith("export-")]
+    return (*shared, *_OWN_COMMANDS, *(f"set:{path}" for path in _EDITS[platform]))
 
 
 @operation(0)
@@ -71,6 +72,13 @@ async def deploy_as_present(operator: Operator, _: Random) -> bool:
     operator.write_preset(edit_preset(operator.preset, "probe.timeout", 7) or {}, "another timeout")
     flags = " ".join(f"--as {organization['name']}" for organization in operator.preset["organizations"][:-1])
     await operator.confirm(f"bevel-tui deploy --preset {PRESET} {flags} {TIMEOUT_OPTION}")
+    return True
+
+
+@operation(0)
+async def export_network_yaml(operator: Operator, _: Random) -> bool:
+    """The table's other exports need the charts of this network's gateway, which must not be fetched."""
+    await operator.confirm("bevel-tui export trade --format network-yaml --to network.yaml")
     return True
 
 

@@ -157,7 +157,8 @@ def _report_missing_in_cluster(
     for organization, steps in lost_steps.items():
         if organization not in refused:
             yield _report_lost_organization(steps)
-    if missing:
+    # The finding about a lost organization also stands for its gateway, which the same remedy brings back.
+    if any(step.organization for step in missing) or (missing and not lost_steps):
         yield _report_missing_steps(snapshot, network, cluster, missing, list(lost_steps))
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 
 from bevel_tui.network.fatal_losses import find_critical_clusters, list_critical_clusters
 from bevel_tui.network.membership import list_absent_members, list_memberships
@@ -68,14 +69,23 @@ def _find_consensus(facts: PermanentFacts, wanted: Network) -> Service:
 
 
 def describe_stopped_voters(
-    network: Network, running: Collection[LedgerNode], leaving: Collection[str]
+    network: Network, running: Collection[LedgerNode], leaving: Collection[str], unread: Collection[str] = ()
 ) -> list[Effect]:
-    """Say what the ledger survives after the `leaving` organizations stop, if any of their `running` nodes vote."""
+    """Say what the ledger survives after the `leaving` organizations stop, if any of their `running` nodes vote.
+
+    The nodes of the `unread` organizations are only assumed to run.
+    """
     services = list_services(network)
+    voters = _list_voters(services).values()
     stopping = {node for node in running if node.organization in leaving}
-    if stopping.isdisjoint(_list_voters(services).values()):
+    if stopping.isdisjoint(voters):
         return []
-    return _describe_remaining_voters(services, set(running) - stopping)
+    effects = _describe_remaining_voters(services, set(running) - stopping)
+    assumed = dict.fromkeys(node.organization for node in voters if node.organization in unread)
+    if not assumed:
+        return effects
+    doubt = f". This assumes that the nodes of {join_names(assumed)} are running, which cannot be checked from here"
+    return [replace(effect, reason=effect.reason + doubt) for effect in effects]
 
 
 def _describe_remaining_voters(services: Sequence[Service], running: Collection[LedgerNode]) -> list[Effect]:

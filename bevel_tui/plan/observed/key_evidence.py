@@ -6,10 +6,9 @@ cannot be lost, and no backup has it. Deployments, backups and the diagnosis all
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from bevel_tui.network.history import PENDING_KEY, RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.graph import Plan
@@ -53,14 +52,18 @@ def collect_key_evidence(founding: Mapping[str, str], planner: _Planner, stored:
 
     `stored` is the preset next to the record, if that is older than the network's because its cluster was away.
     """
-    if stored is None and not stored_records.is_unfinished(founding) and PENDING_KEY not in founding:
+    is_all_lagging = stored is not None or stored_records.is_unfinished(founding)
+    if not is_all_lagging and not stored_records.has_pending_work(founding):
         return KeyEvidence()
     try:
-        state = stored_records.parse_founding(founding)
-        steps = _list_established_steps(state, planner, stored)
+        last_facts = stored_records.read_last_facts(founding)
+        steps = _plan_completed(stored_records.read_facts(founding), planner, stored)
+        steps = [step for step in steps if step.organization not in last_facts]
+        for name, facts in last_facts.items():
+            steps += [step for step in _plan_completed(facts, planner, facts.applied) if step.organization == name]
     except stored_records.UNREADABLE:
         return KeyEvidence()
-    lagging = None if stored is not None or stored_records.is_unfinished(founding) else frozenset(state.pending)
+    lagging = None if is_all_lagging else frozenset(last_facts)
     return KeyEvidence(
         lagging,
         frozenset((step.cluster, product.ref) for step in steps for product in list_products(step)),
@@ -69,18 +72,10 @@ def collect_key_evidence(founding: Mapping[str, str], planner: _Planner, stored:
     )
 
 
-def _list_established_steps(state: RecordedState, planner: _Planner, stored: Network | None) -> list[Step]:
-    """Return each organization's steps in the last complete deployment that it took part in."""
-    steps = [step for step in _plan_completed(state, planner, stored) if step.organization not in state.last_states]
-    for name, last_state in state.last_states.items():
-        last_steps = _plan_completed(last_state, planner, last_state.applied)
-        steps += [step for step in last_steps if step.organization == name]
-    return steps
-
-
-def _plan_completed(state: RecordedState, planner: _Planner, applied: Network | None) -> Sequence[Step]:
-    completed = applied if state.is_complete and applied is not None else state.completed or state.founding
-    return planner(completed, predict_facts(state, completed)).steps
+def _plan_completed(facts: PermanentFacts, planner: _Planner, applied: Network | None) -> list[Step]:
+    """Return the steps of the last complete deployment or, if there is none, of the one that founded the ledger."""
+    completed = applied if facts.is_complete and applied is not None else facts.completed or facts.founding
+    return list(planner(completed, predict_facts(facts, completed)).steps)
 
 
 def list_products(step: Step) -> Iterator[Produced]:

@@ -13,7 +13,7 @@ import functools
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.network.history import COMPLETED_KEY, GENERATION_KEY, STAGE_KEY, RecordedState, of_data
+from bevel_tui.network.history import COMPLETED_KEY, GENERATION_KEY, PENDING_KEY, STAGE_KEY, RecordedState, of_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed import cluster_identities, fingerprints
@@ -313,6 +313,19 @@ def is_unfinished(founding: Mapping[str, str]) -> bool:
     Earlier versions never recorded this.
     """
     return founding.get(STAGE_KEY, "complete") != "complete"
+
+
+def has_pending_work(founding: Mapping[str, str]) -> bool:
+    """Return whether a founding record lists changes that an absent organization has missed."""
+    return PENDING_KEY in founding
+
+
+def read_last_facts(founding: Mapping[str, str]) -> Mapping[str, PermanentFacts]:
+    """Return the facts of the last deployment that each organization with pending work took part in.
+
+    Raise one of the `UNREADABLE` exceptions if the record cannot be parsed.
+    """
+    return parse_founding(founding).last_states
 
 
 def find_completed_network(name: str, founding: Mapping[str, str]) -> Network | None:
