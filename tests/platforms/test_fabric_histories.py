@@ -25,7 +25,7 @@ def networks(draw: st.DrawFn, version: str) -> Network:
             "name": name,
             "cluster": draw(st.sampled_from(["east", "west"])) if name not in NAMES[:2] else "east",
             "fabric": {
-                "orderers": draw(st.integers(1, 4)) if name in NAMES[:2] else 0,
+                "orderers": draw(st.integers(1 if name in NAMES[:2] else 0, 3)),
                 "peers": draw(st.integers(1, 2)),
             },
         }
@@ -51,7 +51,9 @@ def test_every_new_update_has_signers_that_stay(data: st.DataObject, version: st
         if any(effect.code == "too-few-signers" for effect in list_effects(recorded_state, network)):
             continue
         earlier = get_channel_history(recorded_state).updates
-        recorded_state = of_data(to_data(recorded_state.after(network)), network)
+        planned = recorded_state.after(network)
+        build(network, planned)
+        recorded_state = of_data(to_data(planned.settle({}, "complete")), network)
         assert recorded_state.after(network) == recorded_state
         build(network, recorded_state)
         for update in get_channel_history(recorded_state).updates:

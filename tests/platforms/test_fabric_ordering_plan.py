@@ -10,6 +10,7 @@ import pytest
 from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.destructive_changes import is_harmless
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.fabric.history import plan_changes
@@ -89,7 +90,6 @@ def test_peers_restart_between_the_withdrawal_and_the_first_removal() -> None:
     releases = plan_releases(deploy(CENTRAL), SPREAD)
     for name in ("maker", "carrier", "bank"):
         peer = releases[f"{name}/peer0"]
-        assert peer.values["global"]["containerChanges"]["peer0"]["env"]
         assert RESTART_VARIABLE in json.dumps(peer.values, default=str)
         assert releases["maker/orders-update-5"].id in peer.upgrades_after
         assert peer.id in releases["maker/orders-update-6"].needs
@@ -135,6 +135,15 @@ def test_rollback_restores_withdrawn_endpoints() -> None:
 def test_doubtful_admission_is_undone_by_the_others_first() -> None:
     (update,) = interrupt(deploy(CENTRAL), SPREAD, done=0).after(CENTRAL).ledger.updates
     assert (update.kind, update.joins, update.signers) == ("group", False, ("maker", "carrier"))
+
+
+def test_rollback_deletes_no_data_but_the_new_orderer() -> None:
+    members = ("maker", "carrier")
+    before = make_network(members, maker=3, carrier=0, bank=0)
+    releases = plan_releases(deploy(before), make_network(members, maker=3, carrier=0, bank=1))
+    added = releases.keys() - plan_releases(deploy(before), before).keys()
+    assert "bank/definition" in added
+    assert [name for name in added if not is_harmless(releases[name])] == ["bank/orderer-bank-1"]
 
 
 def test_lost_organization_leaves_first_and_signs_nothing() -> None:

@@ -28,7 +28,8 @@ def is_harmless(step: Step) -> bool:
     """
     if not isinstance(step, ReleaseStep) or step.origin != "ledger":
         return True
-    return not list_rendered(step, "StatefulSet", "PersistentVolumeClaim") and not step.produces
+    has_data = any(product.keep or product.private for product in step.produces)
+    return not has_data and not list_rendered(step, "StatefulSet", "PersistentVolumeClaim")
 
 
 def starts_new_ledger(effects: Iterable[Effect]) -> bool:

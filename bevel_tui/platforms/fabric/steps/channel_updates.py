@@ -374,13 +374,15 @@ class Updates(Signatures):
             "settings": {"generateGenesis": False, "removeConfigMapOnDelete": False},
         }
         name = f"{organization.name}-new-data"
+        # a rollback removes the release of an organization that only needed it for the Orderer group
+        is_kept = any(one.kind == "member" and one.organization == organization.name for one in self.history.updates)
         ref = ObjectRef("v1", "ConfigMap", name, self.namespace(organization))
         return self.release(
             organization,
             NamedRelease(DEFINITION, "genesis", "fabric-genesis"),
             values,
             (self.step_id(organization, node.name),),
-            produces=(Produced(ref, (name,), keep=True),),
+            produces=(Produced(ref, (name,), keep=is_kept),),
             once=True,
             about=f"it generates the definition that {organization.name} needs to join channels",
         )
