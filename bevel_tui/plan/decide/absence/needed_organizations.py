@@ -51,6 +51,8 @@ def leave_out_absent(proposal: Proposal) -> Proposal:
         *_list_quorum_needs(proposal),
         *_list_record_needs(proposal),
     ]
+    if any(effect.kind in ("found", "never") and effect.name not in command.allowed for effect in proposal.effects):
+        needs = []  # the change would be refused with everyone present, too
     proposal = record_pending_steps(proposal, deferred)
     steps = unschedule_absent_steps(proposal)
     return replace(

@@ -1,0 +1,65 @@
+"""On every ledger, a deployment without one organization leaves its steps pending, or names it as needed."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.network.history import of_data, to_data
+from bevel_tui.plan.decide.absence.absent_steps import list_changed_steps
+from bevel_tui.plan.decide.absence.needed_organizations import can_change_records
+from bevel_tui.plan.ownership import awaited_steps
+from bevel_tui.records.errors import BevelError, Code
+from tests.laws import sample_networks
+from tests.operations.deploy.absence.outages import edit
+
+LABELS = ("pods", {"labels": {"team": "ledger"}})
+
+
+def propose_without(ledger, name, *changes, **options):
+    wanted = edit(sample_networks.make_network(ledger), *changes)
+    return sample_networks.deploy_in_turn((ledger,)).propose(wanted, left_alone=(name,), **options)
+
+
+@pytest.mark.parametrize("ledger", sample_networks.NODES)
+def test_a_pod_setting_stays_pending_and_no_step_waits_for_it(ledger):
+    proposal = propose_without(ledger, "gamma", LABELS)
+    assert proposal.error is None and list(proposal.pending) == ["gamma"]
+    assert not any(step.managed for step in proposal.plan.steps if step.cluster == "south" and step.kind != "handoff")
+    assert not awaited_steps(proposal.plan.steps)
+    changed_ids = {step.id for step in list_changed_steps(proposal.plan.steps, proposal.former_steps)}
+    assert changed_ids.isdisjoint(proposal.step_needs)
+
+
+def test_the_record_keeps_the_state_that_the_absent_organization_has():
+    proposal = propose_without("besu", "gamma", ("organizations.2.besu.members", 2), LABELS)
+    stored = of_data(to_data(proposal.new_record), proposal.network)
+    assert "south/gamma-bes/member-gamma-2" in stored.pending["gamma"]
+    assert stored.last_states["gamma"].applied == proposal.former_state.applied
+
+
+def test_consent_does_not_allow_removing_the_node_of_an_absent_organization():
+    proposal = propose_without("corda", "gamma", ("organizations.2.corda.nodes", 2))
+    world = sample_networks.deploy_in_turn(("corda",))
+    assert world.deploy(proposal.network).error is None
+    smaller = world.propose(sample_networks.make_network("corda"), left_alone=("gamma",), allowed=("gamma",))
+    assert [(one.effect.code, one.effect.organization) for one in smaller.refusals] == [
+        ("organization-needed", "gamma")
+    ]
+
+
+def test_a_change_that_needs_a_new_ledger_is_refused_for_that_reason():
+    proposal = propose_without("besu", "gamma", ("platform.chain_id", 77))
+    assert {refusal.effect.name for refusal in proposal.refusals} == {"genesis"}
+
+
+@pytest.mark.parametrize(
+    ("members", "away", "expected"),
+    [(3, ["east"], True), (3, ["west", "south"], False), (2, ["west"], True), (2, ["east"], False)],
+)
+def test_any_two_runs_that_may_change_the_records_share_a_cluster(members, away, expected):
+    arguments = ("besu", None, "trade", sample_networks.ORGANIZATIONS[:members])
+    proposal = sample_networks.deploy_in_turn(arguments).propose(sample_networks.make_network(*arguments))
+    errors = dict.fromkeys(away, BevelError(Code.CLUSTER_UNREACHABLE, "It does not respond."))
+    assert can_change_records(replace(proposal, command=replace(proposal.command, away=errors))) is expected
