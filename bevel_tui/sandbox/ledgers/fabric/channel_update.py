@@ -15,7 +15,7 @@ from bevel_tui.platforms.fabric.channel_update_chart import NOTHING, UPDATE_KEY
 from bevel_tui.platforms.fabric.organization_file import OrganizationFile
 from bevel_tui.sandbox.ledgers.fabric.channels import require_msp
 from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, digest
-from bevel_tui.sandbox.ledgers.fabric.orderer_client import OrdererClient
+from bevel_tui.sandbox.ledgers.fabric.orderer_client import OrdererClient, list_added_roots
 from bevel_tui.sandbox.ledgers.fabric.ordering_update import (
     CHANGES,
     OrderingChange,
@@ -51,7 +51,8 @@ async def update(context: PodContext) -> None:
         context.log(f"Nothing to do: {member} is not in {name}.")
         await _store_update(context, NOTHING)
         return
-    client = OrdererClient(context)
+    roots = [context.files.get("/orderer/tls/cacert", b""), *list_added_roots(context)]
+    client = OrdererClient(context, name, context.files.get("/crypto/msp/cacerts/ca.crt", b""), roots)
     try:
         channel = await client.find_channel()
     except ContainerFailed:

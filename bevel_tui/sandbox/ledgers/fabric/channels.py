@@ -12,6 +12,7 @@ from contextlib import suppress
 from typing import Any
 
 from bevel_tui.platforms.fabric.chart_facts import PEER_WAIT_LINE
+from bevel_tui.platforms.fabric.failover import BLOCK_FROM_PEER_LINE
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
@@ -81,7 +82,12 @@ async def join(context: PodContext) -> None:
     name = context.env.get("CHANNEL_NAME", "")
     context.log(f"Joining Channel {name}")
     trust = await read_admin_ca(context)
-    channel = await fetch_simulated_channel(context, trust)
+    try:
+        channel = await fetch_simulated_channel(context, trust)
+    except ContainerFailed:
+        if BLOCK_FROM_PEER_LINE not in context.args:
+            raise
+        channel = await _fetch_from_first_peer(context, name, trust)
     peer = await _connect_peer(context, trust)
     if peer in channel.peers or peer in channel.outsiders:
         context.log("Peer has already joined the channel")
@@ -89,6 +95,15 @@ async def join(context: PodContext) -> None:
     channel.peers.add(peer)
     context.world.ledger(Ledgers).get_copies(peer)[name] = copy_for_join(channel)
     context.log("Successfully submitted proposal to join channel")
+
+
+async def _fetch_from_first_peer(context: PodContext, name: str, trust: bytes) -> SimulatedChannel:
+    address = f"peer0.{context.namespace}:{PEER_PORT}"
+    peer = digest(await context.connect(address, trust, f"Error: deliver client failed to connect to {address}"))
+    channel = context.world.ledger(Ledgers).channels.get(name)
+    if channel is None or peer not in channel.peers:
+        raise context.fail(f"Error: genesis block file not found open {name}.block: no such file or directory")
+    return channel
 
 
 async def _connect_peer(context: PodContext, trust: bytes) -> str:

@@ -1,4 +1,4 @@
-"""Simulates how a channel update's Job finds an orderer and waits for others (find_orderer.sh and waits.sh)."""
+"""Simulates how a Job that updates a channel finds an orderer and waits for others (find_orderer.sh and waits.sh)."""
 
 from __future__ import annotations
 
@@ -23,13 +23,14 @@ def list_added_roots(context: PodContext) -> list[bytes]:
 class OrdererClient:
     """The ``peer channel fetch`` command of one Job, with the roots that the Job has learned so far."""
 
-    def __init__(self, context: PodContext) -> None:
+    def __init__(self, context: PodContext, channel: str, authority: bytes, roots: Iterable[bytes]) -> None:
+        """`authority` is the CA of the Job's own identity, and `roots` are the other CAs that it trusts."""
         self._context = context
-        self._name = context.env.get("CHANNEL_NAME", "")
+        self._name = channel
         self._msp = context.env.get("CORE_PEER_LOCALMSPID", "")
         self._ledgers = context.world.ledger(Ledgers)
-        self._authority = context.files.get("/crypto/msp/cacerts/ca.crt", b"")
-        self._roots = [context.files.get("/orderer/tls/cacert", b""), self._authority, *list_added_roots(context)]
+        self._authority = authority
+        self._roots = [authority, *roots]
 
     def trust(self, authority_keys: Iterable[str]) -> None:
         """Trust the CAs with these digests from now on."""
@@ -44,7 +45,7 @@ class OrdererClient:
                 await self._context.world.clock.sleep(_PAUSE_SECONDS)
             responses.clear()
             channel = await self._try_orderers(
-                [env.get("ORDERER_URL", ""), *env.get("ORDERERS", "").split()], responses
+                f"{env.get('ORDERER_URL', '')} {env.get('ORDERERS', '')}".split(), responses
             )
             if channel is None and (known := await self._read_own_peer()):
                 self._trust_orderers(known)

@@ -20,7 +20,8 @@ from bevel_tui.records.restricted_job import MARK
 from bevel_tui.sandbox.ledger_certificates import reissue_certificate
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, running_nodes
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest, hash_text
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest, hash_text
+from bevel_tui.sandbox.ledgers.fabric.orderer_client import OrdererClient
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 from bevel_tui.sandbox.workloads.shared_state import Component
@@ -111,19 +112,16 @@ async def change_channels(context: PodContext) -> None:
     signer = context.files.get("/msp/signcerts/server.crt", b"")
     for name in context.arguments:
         try:
-            state = await _change_channel(context, context.world.ledger(Ledgers).channels.get(name), signer)
+            state = await _change_channel(context, name, signer)
         except ContainerFailed as error:
             state = f"failed {error.message}"
         context.log(f"{MARK} channel {name} {state}")
     context.log(f"{MARK} end")
 
 
-async def _change_channel(context: PodContext, channel: SimulatedChannel | None, signer: bytes) -> str:
-    trust = context.files.get("/orderer/ca.crt", b"")
-    orderer = context.env["ORDERERS"].split(" ")[0]
-    orderer_digest = digest(await context.connect(orderer, trust, "Error: failed to create deliver client"))
-    if channel is None or not channel.is_served_by(orderer_digest) or not channel.led:
-        return "failed Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader"
+async def _change_channel(context: PodContext, name: str, signer: bytes) -> str:
+    authority = context.files.get("/msp/cacerts/ca.crt", b"")
+    channel = await OrdererClient(context, name, authority, [context.files.get("/orderer/ca.crt", b"")]).find_channel()
     if x509.load_pem_x509_certificate(signer).not_valid_after_utc < datetime.now(UTC):
         return "failed Error: the identity expired"
     msp = context.env["CORE_PEER_LOCALMSPID"]
