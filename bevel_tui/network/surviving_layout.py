@@ -12,9 +12,10 @@ from typing import cast
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.fatal_losses import find_critical_clusters
-from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
+from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.network.services import list_services
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.text.enumerations import join_names
@@ -55,11 +56,12 @@ def _search_layouts(search: _Search) -> VoterLayout:
     voters = platform(network.platform.type).voter_counts
     if voters is None or not find_critical_clusters(network):
         return {}
+    facts = predict_facts(PermanentFacts(network, network), network)
     for layout in _list_candidates(network):
         candidate = _apply_layout(network, voters.field, layout)
         if find_critical_clusters(candidate):
             continue
-        if not any(effect.is_guarded for effect in list_effects(RecordedState.of(network), candidate)):
+        if not any(effect.is_guarded for effect in list_effects(facts, candidate)):
             return layout
     return {}
 

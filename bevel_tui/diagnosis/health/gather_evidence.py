@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.configuration.readings import list_blocking_settings, list_channel_members, list_configurations
 from bevel_tui.diagnosis.health.chain_facts import ChainFacts
+from bevel_tui.diagnosis.health.changing_voters import list_changing_voters, list_joining_channels
 from bevel_tui.diagnosis.health.client_trials import describe_untested
 from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
 from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
@@ -17,7 +18,6 @@ from bevel_tui.diagnosis.health.partitions import describe_dns_failures, describ
 from bevel_tui.diagnosis.health.paths import list_ledger_failures
 from bevel_tui.diagnosis.health.stalls import describe_stuck_pools
 from bevel_tui.diagnosis.object_fields import quote
-from bevel_tui.diagnosis.relations.changing_voters import list_changing_voters, list_joining_channels
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
 from bevel_tui.diagnosis.relations.new_members import list_never_joined
 from bevel_tui.network.services import list_services

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
 
+from bevel_tui.diagnosis.health.changing_voters import list_changing_voters, list_joining_channels
 from bevel_tui.diagnosis.health.client_trials import find_unloaded_channel
 from bevel_tui.diagnosis.health.forks import find_diverged_nodes
 from bevel_tui.diagnosis.health.joined_chain import find_chain_link
@@ -13,7 +14,6 @@ from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, 
 from bevel_tui.diagnosis.health.request_errors import RequestEvaluator
 from bevel_tui.diagnosis.messages.failed_connections import INVALID_CERTIFICATE
 from bevel_tui.diagnosis.object_fields import find_service_pods
-from bevel_tui.diagnosis.relations.changing_voters import list_changing_voters, list_joining_channels
 from bevel_tui.diagnosis.relations.failed_checks import infer_trace, locate_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE

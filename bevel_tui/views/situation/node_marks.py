@@ -20,7 +20,7 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.views.drawing import AFFECTED, name_role
 from bevel_tui.views.objects import ScreenSubject, find_pods
-from bevel_tui.views.situation.causes import PLACELESS_KINDS, MarkedCause
+from bevel_tui.views.situation.causes import MarkedCause
 from bevel_tui.views.situation.model import MarkedNode, NodeCondition
 from bevel_tui.views.state_labels import CAUSE, SUSPECT
 
@@ -169,7 +169,7 @@ def _add_cause(
 
 
 def _lies_in(location: CauseLocation, node: MarkedNode, state: NodeState | None) -> bool:
-    if location.finding.kind in PLACELESS_KINDS:
+    if not location.cluster:
         return False
     if state is not None:
         return state.node in location.nodes

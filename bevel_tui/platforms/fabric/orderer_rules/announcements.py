@@ -24,8 +24,6 @@ def describe_changes(changes: Sequence[ConsenterChange], planned: ChannelHistory
     yield from _describe_signers(changes)
     yield from _advise_partners(changes, wanted)
     if any(change.newcomers for change in changes):
-        sentence = "the peers restart one at a time, to learn the new orderers before any old one is removed"
-        yield make_effect("peers-learn-orderers", "peers", sentence, result="the peers use the new orderers")
         sentence = "afterwards, make a new backup, and update the clients' files with `bevel-tui connect --force`"
         result = "make a new backup now, and update the clients' files with `bevel-tui connect --force`"
         yield make_effect("orderers-changed", "backup", sentence, result=result)
@@ -36,19 +34,20 @@ def _name_channels(names: Sequence[str]) -> str:
 
 
 def _describe_consenters(changes: Sequence[ConsenterChange], *, joins: bool) -> Iterator[Effect]:
-    """Yield one effect for the orderers of an organization that join or leave the same channels."""
+    """Yield one effect for all orderers that join or leave the same channels."""
     channels_by_orderer: dict[str, list[str]] = {}
     for change in changes:
         for orderer in change.added if joins else change.removed:
             channels_by_orderer.setdefault(orderer, []).append(change.channel)
-    groups: dict[tuple[str, str], list[str]] = {}
+    groups: dict[str, list[str]] = {}
     for orderer, names in channels_by_orderer.items():
-        groups.setdefault((owner_of(orderer), _name_channels(names)), []).append(orderer)
-    for (owner, where), orderers in groups.items():
+        groups.setdefault(_name_channels(names), []).append(orderer)
+    for where, orderers in groups.items():
         sentence, result = _CONSENTER_SENTENCES[joins, len(orderers) > 1]
         words = {"orderers": join_names(orderers), "where": where}
         code = CONSENTER_JOINS if joins else CONSENTER_LEAVES
-        yield make_effect(code, owner, sentence.format(**words), result=result.format(**words))
+        owners = ", ".join(dict.fromkeys(map(owner_of, orderers)))
+        yield make_effect(code, owners, sentence.format(**words), result=result.format(**words))
 
 
 #: (whether they join, whether there are several) -> the sentences before and after the run
