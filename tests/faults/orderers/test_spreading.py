@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 
 import pytest
+import yaml
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.network.save import dump
 from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox.faults.outage import cut_off_cluster
 from tests.deployed import with_deployed_copy
@@ -34,6 +36,19 @@ MOMENTS = {
 }
 
 
+@with_deployed_copy("fabric-two-clusters")
+async def test_a_member_gets_an_orderer_that_its_restarted_peer_then_uses(deployed, tmp_path):
+    scene = OrdererScene(deployed, tmp_path)
+    await scene.restart_peers()
+    document = yaml.safe_load(dump(scene.network))
+    document["organizations"][0]["fabric"]["orderers"] = 2
+    document["organizations"][1]["fabric"]["orderers"] = 1
+    await scene.change(document, "orderer3", check=False)
+    assert scene.list_consenters("allchannel") == ["orderer-carrier-1", "orderer1", "orderer2"]
+    assert scene.count_consenters_over_time("allchannel") == [3, 4, 3]
+
+
+@pytest.mark.repeated
 @with_deployed_copy(CENTRAL)
 async def test_spread_orderers_survive_the_loss_of_the_founders_cluster(deployed, tmp_path):
     scene = OrdererScene(deployed, tmp_path)

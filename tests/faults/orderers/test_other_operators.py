@@ -1,0 +1,97 @@
+"""Orderers change among operators who exchange bundles, and after an ordering organization's cluster is lost."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+
+import pytest
+import yaml
+
+from bevel_tui import api
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.network.load import parse
+from bevel_tui.network.ownership import seen_by
+from bevel_tui.records.errors import BevelError
+from bevel_tui.sandbox.faults.outage import cut_off_cluster
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.deployed import SPEED, Deployed
+from tests.faults.orderers.orderer_scene import OLD_ORDERERS, SPREAD_CONSENTERS, OrdererScene, read_preset
+from tests.faults.scene import ended
+from tests.virtual import play
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.repeated, pytest.mark.timeout(900)]
+
+SOUTH = {"name": "south", "context": "bevel-south", "domain": "south.example.test"}
+
+
+def read_one_channel(*orderers):
+    document = read_preset(*orderers)
+    del document["platform"]["channels"][1]
+    return document
+
+
+@contextlib.asynccontextmanager
+async def start_clusters(folder, document):
+    clusters = [*document["clusters"], SOUTH]
+    specs = [ClusterSpec(cluster["context"]) for cluster in clusters]
+    async with serve(specs, speed=SPEED, state_dir=folder, domains=[one["domain"] for one in clusters]) as sandbox:
+        yield sandbox, OrdererScene(Deployed(parse(yaml.safe_dump(document)), sandbox, RunOptions(), []), folder)
+
+
+async def deploy_separately(scene):
+    """Let each organization deploy by itself, and send the others a bundle whenever it has something for them."""
+    names = [organization.name for organization in scene.network.organizations]
+    options = RunOptions(kubeconfig=scene.kubeconfig)
+
+    async def operate(name):
+        own_side = seen_by(scene.network, [name])
+
+        async def send_bundle(event):
+            if event.type == "step-finished" and event.step.startswith("handoff/") and f"/{name}->" in event.step:
+                other = event.step.partition("->")[2].partition("/")[0]
+                with contextlib.suppress(BevelError):  # an organization's handoffs to itself need no bundle
+                    bundle = await api.hand_over(own_side, [other], options)
+                    await api.take_over(seen_by(scene.network, [other]), bundle, options)
+
+        events = await scene.deploy(
+            network=own_side, when=send_bundle, allow_destructive=OLD_ORDERERS, check=False, timeout=900
+        )
+        return ended(events)
+
+    outcomes = await asyncio.gather(*map(operate, names))
+    assert [code for code, _ in outcomes] == [0] * len(names), outcomes
+
+
+def test_separate_operators_spread_the_orderers(tmp_path):
+    async def spread():
+        async with start_clusters(tmp_path, read_one_channel(3, 0, 0)) as (_, scene):
+            await deploy_separately(scene)
+            await scene.restart_peers()
+            scene.use(read_one_channel(1, 1, 1))
+            await deploy_separately(scene)
+            assert scene.list_consenters() == SPREAD_CONSENTERS
+            scene.check_submission()
+
+    play(spread())
+
+
+def test_a_new_organization_takes_the_place_of_a_lost_one(tmp_path):
+    document = read_one_channel(1, 1, 1)
+
+    async def replace_bank():
+        async with start_clusters(tmp_path, document) as (sandbox, scene):
+            await scene.recover(check=False)
+            await cut_off_cluster(scene.world, sandbox.clusters, "bevel-north")
+            del document["clusters"][2], document["organizations"][2]
+            scene.use(document)
+            await scene.recover(allow_destructive=("bank",), forget_clusters=("north",), timeout=3600)
+            document["clusters"].append(SOUTH)
+            document["organizations"].append({"name": "insurer", "cluster": "south", "fabric": {"orderers": 1}})
+            await scene.change(document)
+            assert scene.list_consenters() == ["orderer-carrier-1", "orderer-insurer-1", "orderer1"]
+            await cut_off_cluster(scene.world, sandbox.clusters, "bevel-east")
+            await asyncio.sleep(10)
+            await scene.send_transaction("insurer")
+
+    play(replace_bank())
