@@ -140,6 +140,7 @@ def import_file(
     verbose: bool,
 ) -> None:
     """Convert a network.yaml to a preset, and print the import notes. Raises BevelError."""
+    from bevel_tui.network.bevel_yaml.new_network import require_loadable
     from bevel_tui.network.bevel_yaml.read import format_header
     from bevel_tui.network.save import dump
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
@@ -158,8 +159,10 @@ def import_file(
             f"--context specifies an organization that is not in {file}: {', '.join(unknown_names)}",
             remedy="Organizations: " + ", ".join(o.name for o in imported.network.organizations),
         )
-    first, _, body = dump(imported.network, folder=output.parent if output else Path()).partition("\n")
+    folder = output.parent if output else Path()
+    first, _, body = dump(imported.network, folder=folder).partition("\n")
     preset = f"{first}\n#\n{format_header(imported.notes, file.name)}{body}"
+    require_loadable(preset, str(file), folder)
     write_preset(preset, output)
     for line in _report_import(imported, output, verbose=verbose):
         print_text(line, err=True)

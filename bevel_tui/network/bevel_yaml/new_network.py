@@ -6,13 +6,16 @@ This is a separate step because `read_network_yaml` returns the network that Bev
 from __future__ import annotations
 
 from dataclasses import replace
+from pathlib import Path
 
 from bevel_tui.network import rules
 from bevel_tui.network.bevel_yaml.read import Imported
 from bevel_tui.network.defaults import assume_running, resolve_defaults
+from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note, merge_notes
 from bevel_tui.platforms.common.versions.supported_node_versions import parse_version
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import CURRENT_DEFAULTS
 from bevel_tui.records.preset_problem import printable
 
@@ -42,6 +45,19 @@ def use_current_defaults(imported: Imported) -> Imported:
         text = f"all images are pulled from {imported.mirror} (pods.mirror), with different paths than in the playbooks; `bevel-tui images` lists what to copy"
         notes.append(Note("fill-in", "network.docker.url", text))
     return replace(imported, network=network, notes=merge_notes(notes))
+
+
+def require_loadable(preset: str, source: str, folder: Path) -> None:
+    """Raise BevelError(NETWORK_YAML) unless the text of an imported preset loads from `folder`."""
+    try:
+        parse(preset, source="the imported preset", folder=folder)
+    except BevelError as error:
+        raise BevelError(
+            Code.NETWORK_YAML,
+            f"{printable(source, 200)} cannot be imported, because the resulting preset would not be valid.",
+            details=error.details or (error.message,),
+            remedy="Remove these settings from the file, import it again, and then add them to the preset.",
+        ) from None
 
 
 def _choose_version(stated: Network) -> Network:

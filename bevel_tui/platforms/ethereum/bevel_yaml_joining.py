@@ -5,8 +5,10 @@ Such a file has neither the genesis nor any enode, so the user has to put them n
 
 from __future__ import annotations
 
+from pydantic import ValidationError
+
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform, YamlImport, YamlValue
-from bevel_tui.platforms.ethereum.besu_settings import Besu
+from bevel_tui.platforms.ethereum.besu_settings import Besu, ExternalNode
 from bevel_tui.platforms.ethereum.genesis_file import GenesisFile
 from bevel_tui.records.text.bounded_parsers import load_json
 
@@ -30,7 +32,10 @@ def read_joined_chain(reading: YamlImport, part: ImportedPlatform, running_nodes
         return
     path = str(reading.options.folder / "genesis.json")
     try:
-        part.platform |= {"genesis": GenesisFile.parse(genesis, path), "external_nodes": _parse_nodes(enodes)}
+        part.platform |= {
+            "genesis": GenesisFile.parse(genesis, path),
+            "external_nodes": _parse_nodes(enodes, running_nodes),
+        }
     except ValueError as error:
         running_nodes.note("refused", str(error))
         part.is_incomplete = True
@@ -42,11 +47,24 @@ def read_joined_chain(reading: YamlImport, part: ImportedPlatform, running_nodes
         reading.network.get("config", "transaction_manager").note("changed", _NO_TESSERA)
 
 
-def _parse_nodes(text: str) -> list[dict[str, object]]:
+def _parse_nodes(text: str, running_nodes: YamlValue) -> list[dict[str, object]]:
+    """Return an entry for each node, with its first address. Raise ValueError with a message that names the file."""
     try:
         enodes = load_json(text, max_values=1000)
     except ValueError:
         enodes = None
     if not isinstance(enodes, list):
         raise ValueError("static-nodes.json must contain a JSON list of enode URLs")
-    return [{"name": f"partner-{number}", "enode": enode} for number, enode in enumerate(enodes, 1)]
+    entries: dict[str, dict[str, object]] = {}
+    for number, enode in enumerate(enodes, 1):
+        entry = {"name": f"partner-{len(entries) + 1}", "enode": enode}
+        try:
+            key = ExternalNode.model_validate(entry).url.key
+        except ValidationError as error:
+            problem = error.errors()[0]["msg"].removeprefix("Value error, ")
+            raise ValueError(f"entry {number} of static-nodes.json is not a usable enode URL: {problem}") from None
+        if key in entries:
+            text = f"static-nodes.json lists {entries[key]['name']} again in entry {number}; the preset has its first address"
+            running_nodes.note("changed", text)
+        entries.setdefault(key, entry)
+    return list(entries.values())

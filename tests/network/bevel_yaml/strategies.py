@@ -55,7 +55,6 @@ CHAINCODE = st.fixed_dictionaries(
     {"name": st.sampled_from(["assets", "cc-two"])},
     optional={
         "version": st.sampled_from(["1", "2", "1.0"]),
-        "sequence": st.integers(1, 9),
         "init": st.lists(st.sampled_from(["init", "", "a b"]), min_size=1, max_size=3),
         "endorsement": st.just("OR('supplychainMSP.peer')"),
         "lang": st.sampled_from(["golang", "node"]),

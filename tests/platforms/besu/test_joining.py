@@ -207,8 +207,14 @@ def test_import_asks_for_the_files_and_then_joins(tmp_path):
     (detail,) = refusal.value.details
     assert all(word in detail for word in ("genesis.json", "static-nodes.json", "Tessera"))
     (tmp_path / "genesis.json").write_text(TEXT)
-    (tmp_path / "static-nodes.json").write_text(json.dumps([BANK["enode"]]))
+    (tmp_path / "static-nodes.json").write_text(json.dumps([BANK["enode"], "enode://nothing"]))
+    with pytest.raises(BevelError) as refusal:
+        api.import_network_yaml(path)
+    assert "entry 2 of static-nodes.json" in refusal.value.details[0]
+    second_address = BANK["enode"].partition("@")[0] + "@198.51.100.10:30303"
+    (tmp_path / "static-nodes.json").write_text(json.dumps([BANK["enode"], second_address]))
     network = api.import_network_yaml(path).network
+    assert [node.enode for node in network.platform.external_nodes] == [BANK["enode"]]
     assert (network.platform.genesis, network.platform.transaction_manager) == (make_file(), "none")
     assert api.plan(network).steps
     assert f"genesis: {tmp_path}/genesis.json" in write_preset(tmp_path / "out" / "net.yaml", network).text

@@ -38,11 +38,7 @@ def _normalize_settings(network: Network) -> PlatformSettings:
         for channel in channels(network)
     )
     everyone = tuple(o.name for o in network.organizations if fabric_roles(o).peers)
-    first_channel = explicit_channels[0].name
-    normalized_chaincodes = tuple(
-        code.model_copy(update={"channel": None}) if code.channel == first_channel else code
-        for code in chaincodes(network)
-    )
+    normalized_chaincodes = tuple(code.model_copy(update={"channel": None}) for code in chaincodes(network))
     is_default = explicit_channels == (Channel(name=DEFAULT_CHANNEL, participants=everyone),)
     return platform.model_copy(
         update={"channels": () if is_default else explicit_channels, "chaincodes": normalized_chaincodes}
@@ -102,6 +98,8 @@ BEVEL_YAML = BevelYaml(
     canonical=_normalize_settings,
     contradictions=(_check_address_ports, _find_unknown_names, _check_peer_names),
     ignored={
+        ("chaincodes", "sequence"): "a new network starts at 1, and later numbers come from its ledger",
+        ("chaincode", "sequence"): "a new network starts at 1, and later numbers come from its ledger",
         ("peerstatus",): "a preset describes new networks",
         ("channel_status",): "a preset describes new networks",
         ("events",): PORTS,

@@ -64,8 +64,6 @@ def _read_descriptions(reading: YamlImport) -> tuple[dict[str, dict[str, object]
 
 def _read_chaincode(reading: YamlImport, node: YamlValue) -> dict[str, object]:
     chaincode: dict[str, object] = {"name": node.text("name").lower(), "version": node.text("version", "1")}
-    if node.text("sequence", "1").isdigit():
-        chaincode["sequence"] = int(node.text("sequence", "1"))
     if node.on("external_chaincode"):
         chaincode["external"] = {"image": node.text("image")}
         node.get("buildpack_path"), node.get("crypto_mount_path"), node.get("upgrade_chaincode")
