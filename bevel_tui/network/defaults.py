@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Container
 
+from bevel_tui.network.list_order import keep_running_order
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.service_names import keep_full_names
 from bevel_tui.platforms.registry import platform
@@ -21,10 +22,15 @@ def resolve_defaults(network: Network, running: Network | None = None, founding:
 
     The values come from `running`, the resolved Network of the last deployment, or else from the defaults for new
     networks. `founding` is the resolved Network that created the ledger.
+
+    The lists get the order of `running`, unless that is `founding` itself. Stored networks are read that way, and their
+    own order is the one that was deployed.
     """
     if running is not None and running.platform.type != network.platform.type:
         running = founding = None  # a different ledger, which `change_rules` refuses
     network = _choose_shipped_settings(network, running)
+    if running is not None and running is not founding:
+        network = keep_running_order(network, running)
     defaults = network.defaults or _choose_defaults(network, running)
     settings = _choose_omitted_settings(network, running, is_current=defaults == CURRENT_DEFAULTS)
     resolved = network.model_copy(

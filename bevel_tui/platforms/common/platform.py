@@ -121,6 +121,8 @@ class Platform(PlatformNaming):
     identify_outcome: Callable[[str, Mapping[str, Any]], str] = lambda chart, values: ""
     """Identifies what a release with this chart and these values achieves, if another operator has to confirm each change
     of that anew. Returns "" if one confirmation lasts."""
+    keep_positions: Callable[[Network, Network], Network] = lambda network, running: network
+    """Keeps what the running network derived from positions, apart from the order of named entries (`list_order`)."""
     settings: type[PlatformSettings]
     new_settings: Callable[[Network], Mapping[str, object]] = lambda network: {}
     """The values that a new network gets for settings that its preset omits, such as the current version.

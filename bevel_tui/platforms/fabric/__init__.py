@@ -56,6 +56,12 @@ def _identify_outcome(chart: str, values: Mapping[str, Any]) -> str:
     return identify_outcome(chart, values)
 
 
+def _keep_positions(network: Network, running: Network) -> Network:
+    from bevel_tui.platforms.fabric.definitions.kept_positions import keep_positions
+
+    return keep_positions(network, running)
+
+
 def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[Service]:
     from bevel_tui.platforms.fabric.endorsers import list_services
 
@@ -115,6 +121,7 @@ PLATFORM = Platform(
     refuse_expired_partners=_refuse_expired_partners,
     list_notes=_list_notes,
     identify_outcome=_identify_outcome,
+    keep_positions=_keep_positions,
     list_services=_list_services,
     list_private_stores=_list_private_stores,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},

@@ -84,7 +84,7 @@ def check_chaincodes(recorded_state: PermanentFacts, planned: ChannelHistory, wa
             sentence = f"bevel-tui cannot tell whether the policies of channel {channel} allow chaincode {name}, because they name more than roles"
             yield make_effect("policy-unknown", name, sentence, "warning")
         elif not can_commit:
-            sentence = f"the next upgrade of chaincode {name} will need more organizations: {lifecycle}"
+            sentence = f"the next upgrade of chaincode {name} will need more organizations, and so will a new network from this preset: {lifecycle}"
             yield make_effect("too-few-approvers", name, sentence, "warning")
 
 

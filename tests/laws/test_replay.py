@@ -1,0 +1,126 @@
+"""After any sequence of edits, the last preset also deploys from nothing.
+
+The edits are those of `cases`, which cover every field of Fabric and Besu, and for all ledgers organizations that come
+and go. Adopted organizations and partners exist outside the preset, so their edits are left out.
+"""
+
+from __future__ import annotations
+
+import json
+import tempfile
+from pathlib import Path
+from random import Random
+
+import pytest
+from pydantic import ValidationError
+
+from bevel_tui import api
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.network import rules
+from bevel_tui.network.change_rules import list_effects
+from bevel_tui.records.effects import CONTRACT
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.laws import cases
+from tests.laws.histories import record_deployment
+from tests.laws.world import World
+from tests.marks import repeat_except
+from tests.network.documents import BASES, change, network
+from tests.virtual import play
+
+FIRST_PRESETS = BASES | cases.BASES
+OUTSIDE = ("existing", "external_organizations", "external_nodes", "genesis", "managed")
+#: the sandbox has neither the services nor the secrets that other sections refer to
+SIMULATED = ("platform", "organizations")
+CODE = cases.CODE
+
+
+def list_edits(ledger):
+    """Return the edits, each as a sequence of changes."""
+    edits = [(*case.given, (case.path, case.value), *case.along) for case in cases.CASES.get(ledger, ())]
+    own = [edit for edit in edits if edit[-1][0].startswith(SIMULATED)]
+    member = FIRST_PRESETS[ledger]["organizations"][1]
+    comings = [((f"organizations.{index}", {**member, "name": name}),) for index, name in ((2, "bank"), (3, "mill"))]
+    goings = [((f"organizations.{index}", ...),) for index in (1, 2)]
+    upgrades = [((f"{CODE}.version", str(number)), (f"{CODE}.sequence", number)) for number in (2, 3, 7)]
+    frequent = [*comings, *goings, *(upgrades if ledger == "fabric" else ())]
+    return [edit for edit in (*edits, *own, *frequent * 10) if not any(word in repr(edit) for word in OUTSIDE)]
+
+
+def is_accepted(recorded_state, document):
+    """Return whether the network takes a preset, with any consent that keeps the ledger and overrides no chaincode rule."""
+    wanted = network(document)
+    if any(map(rules.is_refusal, rules.problems(wanted))):
+        return False
+    effects = list_effects(recorded_state, wanted)
+    return not any(effect.kind in ("found", "never") or effect.name.startswith(CONTRACT) for effect in effects)
+
+
+def draw_last_preset(ledger, seed, edits, length=10):
+    random = Random(seed)
+    document = FIRST_PRESETS[ledger]
+    recorded_state = record_deployment(document)
+    for edit in random.choices(edits, k=length):
+        try:
+            edited = change(document, *edit)
+            network(edited)
+        except (LookupError, TypeError, ValidationError):  # an earlier edit has removed what this one changes
+            continue
+        if is_accepted(recorded_state, edited):
+            document = edited
+            recorded_state = record_deployment(document, recorded_state)
+    return document
+
+
+DRAWS = [(ledger, seed) for ledger in FIRST_PRESETS for seed in range(60 if ledger in cases.CASES else 3)]
+
+
+@pytest.mark.parametrize(
+    ("ledger", "seed"),
+    repeat_except(DRAWS, *(draw for draw in DRAWS if draw[1] < (4 if draw[0] in cases.CASES else 1))),
+)
+def test_the_last_preset_is_accepted_for_empty_clusters(ledger, seed):
+    document = draw_last_preset(ledger, seed, list_edits(ledger))
+    assert World().propose(network(document)).error is None, json.dumps(document)
+
+
+def deploy_in_turn(*documents):
+    """Deploy the presets to empty simulated clusters, and return Fabric's channels."""
+
+    async def deploy():
+        clusters = network(documents[0]).clusters
+        specs = [ClusterSpec(cluster.context) for cluster in clusters]
+        domains = [cluster.domain for cluster in clusters if cluster.domain]
+        with tempfile.TemporaryDirectory() as folder:
+            async with serve(specs, speed=30, state_dir=Path(folder), domains=domains) as sandbox:
+                options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False)
+                for document in documents:
+                    events = [event async for event in api.deploy(network(document), options)]
+                    assert events[-1].outcome == "ok", (events[-1].error, json.dumps(document))
+                return sandbox.runtime.world.ledger(Ledgers).channels
+
+    return play(deploy())
+
+
+@pytest.mark.sandbox
+def test_a_preset_fits_a_new_network_and_one_that_is_several_versions_behind():
+    alone = change(
+        FIRST_PRESETS["fabric"],
+        ("organizations.1", ...),
+        ("clusters.1", ...),
+        ("gateway.type", "none"),
+        (f"{CODE}.sequence", 2),
+    )
+    channels = deploy_in_turn(alone, change(alone, (f"{CODE}.version", "5"), (f"{CODE}.sequence", 5)))
+    definition = channels["trade"].committed["assets"]
+    assert (definition.version, definition.sequence) == ("5", 2)
+
+
+@pytest.mark.repeated
+@pytest.mark.sandbox
+@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("ledger", cases.CASES)
+def test_the_last_preset_deploys_to_simulated_clusters(ledger, seed):
+    edits = [edit for edit in list_edits(ledger) if all(path.startswith(SIMULATED) for path, _ in edit)]
+    usable = [edit for edit in edits if not any(word in repr(edit) for word in ("'env'", "'source'"))]
+    deploy_in_turn(draw_last_preset(ledger, seed, usable, length=20))
