@@ -6,8 +6,8 @@ next. The new peers join afterwards. `channel_members` chooses the signers.
 
 An external organization's definition comes from the preset instead, so each signer's release contains it.
 
-New orderers join as followers and are then made consenters, one update at a time (see `ordering_changes`). An organization that leaves the
-network signs with a final Job, which is removed along with its namespace.
+New orderers join as followers and are then made consenters, one update at a time (see `ordering_changes`). An
+organization that leaves the network signs with a final Job, which is removed along with its namespace.
 
 New channels also get their batch settings through an update, so that new and running channels use the same mechanism.
 """
