@@ -213,9 +213,11 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
         "second": "upgrade",
         "allchannel-update-3": "install",
         "second-update-3": "install",
+        "peer0": "upgrade",
+        "peer1": "upgrade",
     }
     _, changed, gone = touched(before, versions(kubeconfig))
-    assert not [name for name in (*changed, *gone) if "orderer1" in name or "peer" in name]
+    assert not [name for name in (*changed, *gone) if "orderer1" in name]
     assert operator.diff() == {}
     supplychain["fabric"]["orderers"] = 3
     operator.refused("orderer4", "--allow-destructive")
@@ -223,6 +225,8 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
     assert {name for name, action in events.items() if action == "install"} == {
         "allchannel-update-4",
         "second-update-4",
+        "allchannel-update-5",
+        "second-update-5",
     }
     assert operator.diff() == {}
     assert operator("destroy", "--yes", "--purge-data").returncode == 0
