@@ -113,8 +113,16 @@ def draw_preview(network: str, preview: Preview, canvas: Canvas) -> list[Line]:
     return [*draw_headline(network, preview, canvas), (), *_draw_consequences(refusals, canvas)]
 
 
-def draw_effects(network: str, preview: Preview, canvas: Canvas) -> list[Line]:
-    """Draw the counts, the list, and then all refusals, warnings and other effects, even if the run is blocked."""
+def draw_effects(network: str, preview: Preview, canvas: Canvas, *, wide: bool = False) -> list[Line]:
+    """Draw the counts, the list, and then all refusals, warnings and other effects, even if the run is blocked.
+
+    Unless `wide` is set, what several rows or effects have in common is said once.
+    """
+    if not wide:
+        from bevel_tui.plan.change_list.brief_list import drop_shared_restarts, merge_effects
+
+        rows = drop_shared_restarts(preview.rows, preview.effects)
+        preview = replace(preview, rows=rows, effects=merge_effects(rows, preview.effects))
     listed = draw_rows([(row, "planned") for row in preview.rows], canvas)
     effects = _draw_consequences(_list_consequences(preview), canvas)
     blocks = (line for block in (listed, effects) if block for line in ((), *block))

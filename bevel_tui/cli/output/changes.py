@@ -65,10 +65,13 @@ def print_plan(printer: TextStream, network: str, preview: Preview, *, wide: boo
     """
     canvas = make_canvas(printer)
     is_brief = is_blocked(preview) and not wide
-    draw = draw_effects
-    if is_brief:
-        draw = draw_preview if preview.error is None else draw_headline
-    for line in draw(network, preview, canvas):
+    if not is_brief:
+        lines = draw_effects(network, preview, canvas, wide=wide)
+    elif preview.error is None:
+        lines = draw_preview(network, preview, canvas)
+    else:
+        lines = draw_headline(network, preview, canvas)
+    for line in lines:
         printer.write_unwrapped(*line)
     if is_brief:
         return

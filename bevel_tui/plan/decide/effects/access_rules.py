@@ -246,6 +246,22 @@ def _compare_policies(before: Object | None, after: Object | None) -> Iterator[A
             yield _describe_allowed_traffic(direction, name_peers(gains), "warning")
 
 
+def opens_only_ports(before: Object, after: Object) -> bool:
+    """Return whether a NetworkPolicy allows more traffic, but only with peers that it already allowed on some port."""
+    old = KubeObject(before).spec
+    new = KubeObject(after).spec
+    if (old.part("podSelector"), old.texts("policyTypes")) != (new.part("podSelector"), new.texts("policyTypes")):
+        return False
+    has_gains = False
+    for direction, peers in _PEER_FIELDS.items():
+        old_rules = old.parts(direction)
+        for peer in (peer for rule in new.parts(direction) for peer in _list_gaining_peers(rule, old_rules, peers)):
+            if not any(_has_peer(rule.parts(peers), peer) for rule in old_rules):
+                return False
+            has_gains = True
+    return has_gains
+
+
 def _describe_new_policy(spec: JsonView) -> Iterator[AccessChange]:
     """Policies are additive, so each rule of a new one allows traffic that the existing policies may deny."""
     for direction, peers in _PEER_FIELDS.items():

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.network.node_effects import NodeChange, format_nodes
-from bevel_tui.plan.decide.effects.access_rules import compare_access
+from bevel_tui.plan.decide.effects.access_rules import compare_access, opens_only_ports
 from bevel_tui.plan.decide.effects.audiences import GATEWAY_CLIENTS, name_audience
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, list_lost_fields, replaces_pods
 from bevel_tui.plan.decide.steps.manual_changes import describe_lost
@@ -55,6 +55,12 @@ _GATEWAY_RESTART = _Outcome(
     "the gateway in cluster {cluster} is updated; open connections may drop",
     "the gateway in cluster {cluster} was updated",
 )
+_NEW_PORTS = _Outcome(
+    "access-widens",
+    "note",
+    "the network policies in {cluster} open more ports to their current clients ({objects})",
+    "the network policies in {cluster} opened more ports to their current clients",
+)
 _SERVICE_RESTORED = _Outcome(
     "access-widens",
     "note",
@@ -75,8 +81,10 @@ def list_object_effects(changes: Sequence[ObjectChange], nodes: Sequence[NodeCha
     listed = [each for each in changes if (each.cluster, each.ref.namespace) not in deleted_namespaces]
     added = {node.step: node for node in nodes if node.action == "add"}
     routes = [each for each in listed if each.step_id in added and _is_new_route(each)]
-    others = [each for each in listed if each not in routes]
+    policies = [each for each in listed if _opens_ports_of(each, added.values())]
+    others = [each for each in listed if each not in routes and each not in policies]
     effects = _group_outcomes((change, outcome) for change in others for outcome in _classify(change))
+    effects += _group_outcomes((change, _NEW_PORTS) for change in policies)
     if routes:
         effects.append(_describe_node_routes(routes, {added[each.step_id] for each in routes}))
     for change in listed:
@@ -84,6 +92,15 @@ def list_object_effects(changes: Sequence[ObjectChange], nodes: Sequence[NodeCha
         if lost is not None:
             effects += describe_lost(change.cluster, lost, is_certain=change.is_certain)
     return effects
+
+
+def _opens_ports_of(change: ObjectChange, new_nodes: Iterable[NodeChange]) -> bool:
+    """Return whether a policy in the namespace of a new node opens more ports, but admits nobody new."""
+    if change.ref.kind != "NetworkPolicy" or change.gap or change.before is None or change.after is None:
+        return False
+    namespace = [change.cluster, change.ref.namespace]
+    has_new_node = any(place.split("/")[:2] == namespace for node in new_nodes for place in node.workloads)
+    return has_new_node and opens_only_ports(change.before, change.after)
 
 
 def _is_new_route(change: ObjectChange) -> bool:
@@ -181,4 +198,6 @@ def _describe_group(outcome: _Outcome, changes: Sequence[ObjectChange]) -> Effec
     if outcome.is_loss and any(change.ref.kind == "Namespace" for change in changes):
         result += ", including the ledger data and keys"
     effect = make_effect(outcome.code, clusters, sentence, outcome.kind, result=result)
-    return replace(effect, objects=tuple(sorted({change.place for change in changes})), is_loss=outcome.is_loss)
+    objects = tuple(sorted({change.place for change in changes}))
+    steps = tuple(sorted({change.step_id for change in changes})) if outcome.is_loss else ()
+    return replace(effect, objects=objects, steps=steps, is_loss=outcome.is_loss)
