@@ -14,6 +14,7 @@ from bevel_tui.plan.decide.destructive_changes import is_harmless
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.fabric.history import plan_changes
+from bevel_tui.platforms.fabric.members import list_memberships
 from bevel_tui.platforms.fabric.steps.ordering_changes import RESTART_VARIABLE
 from bevel_tui.records.steps import ReleaseStep
 
@@ -155,6 +156,22 @@ def test_lost_organization_leaves_first_and_signs_nothing() -> None:
         "+consenter orderer-insurer-1",
     ]
     assert not [update for update in state.after(wanted).ledger.updates if "bank" in update.signers]
+
+
+def test_interrupted_removal_is_not_counted_as_a_failed_orderer() -> None:
+    _, remaining = list_memberships(interrupt(deploy(CENTRAL), SPREAD, done=6), SPREAD)
+    assert [str(member) for member in remaining.removed] == ["maker/orderer3"]
+
+
+def test_only_new_batch_settings_need_the_new_ordering_organizations() -> None:
+    def list_signers(state: RecordedState, timeout: str) -> list[str]:
+        releases = plan_releases(state, make_network(timeout=timeout, maker=1, carrier=1, bank=1)).values()
+        return [str(step.organization) for step in releases if "batch" in step.values.get("update", ())]
+
+    central = make_network(timeout="1s", maker=3, carrier=0, bank=0)
+    spread = deploy(central, make_network(timeout="1s", maker=1, carrier=1, bank=1))
+    assert list_signers(deploy(central), "1s") == list_signers(spread, "1s") == ["maker"]
+    assert list_signers(spread, "2s") == ["maker", "carrier"]
 
 
 def away(state: RecordedState, *names: str) -> RecordedState:

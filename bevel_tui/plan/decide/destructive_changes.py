@@ -15,6 +15,8 @@ def names_of(step: Step) -> frozenset[str]:
     names = {step.id.removeprefix(PREFIX)}
     if isinstance(step, ReleaseStep):
         names |= {step.release, f"{step.namespace}/{step.release}", f"{step.cluster}/{step.namespace}/{step.release}"}
+        if step.organization is not None:
+            names.add(f"{step.organization}/{step.release}")
     if step.organization is not None:
         names.add(step.organization)
     return frozenset(names)

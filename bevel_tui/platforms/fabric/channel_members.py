@@ -192,6 +192,12 @@ def list_orderers(network: Network) -> tuple[str, ...]:
     )
 
 
+def list_batch_signers(network: Network) -> tuple[str, ...]:
+    """Return the majority of the ordering organizations that signs batch settings by default."""
+    owners = tuple(dict.fromkeys(map(owner_of, list_orderers(network))))
+    return owners[: count_majority(len(owners))]
+
+
 def owner_of(orderer: str) -> str:
     """Return the organization part of an ``organization/release`` orderer name."""
     return orderer.partition("/")[0]

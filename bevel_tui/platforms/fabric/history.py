@@ -21,6 +21,7 @@ from bevel_tui.platforms.fabric.channel_members import (
     Update,
     UpdatePlanner,
     consenters_of_channel,
+    list_batch_signers,
     list_orderers,
     list_ordering_organizations,
     members_of_channel,
@@ -70,7 +71,7 @@ class ChannelHistory:
     msp_ids: Mapping[str, str] = field(default_factory=dict)
     #: the settings that deployments have restored; see `OutsideChanges.restored`
     restored: Mapping[str, int] = field(default_factory=dict)
-    #: the signers of each channel's batch settings, if they were chosen while an organization was absent
+    #: the signers of each channel's batch settings, if they differ from `list_batch_signers`
     batch_signers: NamesByChannel = field(default_factory=dict)
 
     def list_members(self, channel: str) -> tuple[str, ...]:
@@ -181,11 +182,17 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
 def _plan_batch_signers(
     recorded_state: PermanentFacts, network: Network, planner: UpdatePlanner, outside_changes: OutsideChanges
 ) -> NamesByChannel:
-    """Choose the signers of new batch settings among those present, and keep them when the others return."""
+    """Choose the signers of new batch settings among those present.
+
+    Unchanged settings keep their signers when an organization returns or gets its first orderer, so that no Job runs.
+    Separate operators always use the default, because they may not agree on what was deployed.
+    """
     recorded = get_channel_history(recorded_state).batch_signers
     deployed = {channel.name: channel.batch for channel in channels(recorded_state.deployed)}
     applied = {channel.name: channel.batch for channel in channels(recorded_state.applied)}
     owners = set(map(owner_of, list_orderers(network)))
+    is_alone = all(organization.managed for organization in network.organizations)
+    established = list_established_channels(recorded_state) if is_alone else set()
     signers = {}
     for channel in channels(network):
         name = channel.name
@@ -193,10 +200,13 @@ def _plan_batch_signers(
             continue
         is_new = channel.batch != deployed.get(name) or f"{name}/{BATCH}" in outside_changes.restored
         kept = recorded.get(name, ()) if channel.batch == applied.get(name) else ()
-        is_kept = owners >= set(kept) and len(kept) >= count_majority(len(owners))
+        if not is_new and name in established:
+            kept = kept or list_batch_signers(recorded_state.deployed)
+        elif len(kept) < count_majority(len(owners)):
+            kept = ()
         if is_new and owners & recorded_state.absent:
             signers[name] = planner.choose_batch_signers(name)
-        elif is_kept:
+        elif kept and owners >= set(kept) and kept != list_batch_signers(network):
             signers[name] = kept
     return signers
 

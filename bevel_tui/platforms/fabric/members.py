@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.renewal.renewal_records import read_public_key
-from bevel_tui.platforms.fabric.channel_members import UpdatePlanner, name_list
+from bevel_tui.platforms.fabric.channel_members import Update, UpdatePlanner, name_list, withdraw_update
 from bevel_tui.platforms.fabric.channel_policies import list_channels_to_read
 from bevel_tui.platforms.fabric.history import ChannelHistory, plan_changes, read_facts
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
@@ -26,13 +26,14 @@ _RESUME_FIRST = "first deploy the previous preset, because orderers must be runn
 def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Yield two sets of consenters per channel: those that must accept the updates, and those that remain afterwards."""
     facts = read_facts(recorded_state)
+    unfinished = _undo_open_removals(facts)
     planned, planner = plan_changes(recorded_state, wanted)
     signers = {organization.name for organization in recorded_state.add_leaving(wanted).organizations}
     updated_channels = _list_updated_channels(planned, planner)
     if not has_system_channel(wanted):
         updated_channels |= list_channels_to_read(recorded_state, planned, wanted)
     for channel in (channel.name for channel in channels(wanted) if channel.name in facts.participants):
-        before = _list_consenters(facts, channel, signers, recorded_state.uninstalled)
+        before = _list_consenters(unfinished, channel, signers, recorded_state.uninstalled)
         has_uninstalled = any(member.node in recorded_state.uninstalled for member in before)
         after = _list_consenters(planned, channel, set())
         membership = Membership(
@@ -54,6 +55,15 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
         yield replace(membership, members=before, needed=count_majority(len(before)), is_interim=True)
         remaining = {member.node for member in after}
         yield replace(membership, removed=tuple(member for member in before if member.node not in remaining))
+
+
+def _undo_open_removals(facts: ChannelHistory) -> ChannelHistory:
+    """Return the history without the removals of an interrupted run, which the next deployment still has to make."""
+    updates: list[Update] = []
+    for update in facts.updates:
+        is_open_removal = update.kind == "consenter" and update.is_awaited and not update.joins
+        updates += withdraw_update(update) if is_open_removal else (update,)
+    return replace(facts, updates=tuple(updates))
 
 
 def _list_readers(network: Network, channel: str) -> tuple[str, ...]:

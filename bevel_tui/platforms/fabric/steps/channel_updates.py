@@ -23,10 +23,9 @@ from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of, place_release
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.step_ids import namespace_id, release_id
 from bevel_tui.platforms.fabric import channel_update_chart
-from bevel_tui.platforms.fabric.channel_members import Update
+from bevel_tui.platforms.fabric.channel_members import Update, list_batch_signers
 from bevel_tui.platforms.fabric.configuration.outside_changes import BATCH
 from bevel_tui.platforms.fabric.configuration.preset_differences import list_preset_addresses
 from bevel_tui.platforms.fabric.history import ChannelHistory, get_channel_history
@@ -467,10 +466,9 @@ def add_update_steps(network: Network, recorded_state: PermanentFacts, planned: 
 def plan_batch_updates(signatures: Signatures, planned: Sequence[Step]) -> list[Step]:
     """Return the steps that apply the channels' batch settings, signed by a majority of the orderer organizations."""
     restored = signatures.history.restored
-    owners = tuple(organization.name for organization in signatures.orderers)
     steps: list[Step] = []
     for channel in channels(signatures.network):
-        signers = signatures.history.batch_signers.get(channel.name, owners[: count_majority(len(owners))])
+        signers = signatures.history.batch_signers.get(channel.name, list_batch_signers(signatures.network))
         if channel.batch is None or channel.batch == Batch():
             continue
         number = _derive_number(f"{_format_batch(channel.batch)}{restored.get(f'{channel.name}/{BATCH}', '')}")
