@@ -123,7 +123,8 @@ def _warn_about_stopping_services(
         recorded_state, before, {node for node in before if node.organization not in leaving}
     )
     if not services:
-        return describe_stopped_voters(recorded_state.applied, before, leaving)
+        unread = [name for name, one in presence.items() if one.releases is None]
+        return describe_stopped_voters(recorded_state.applied, before, leaving, unread)
     own = join_names(name for name in presence if name in leaving)
     remaining = [name for name in presence if presence[name].has_keys and name not in leaving]
     lasting = {node for node in nodes if node.organization in remaining}

@@ -79,7 +79,7 @@ def record_pending_steps(proposal: Proposal, removals: Sequence[Step]) -> Propos
     states = {name: last_states.get(name, former_record) for name in (*returning, *pending)}
     new_record = replace(new_record, pending=returning | pending, last_states=states)
     effects = [_describe_pending(proposal, name, step_ids) for name, step_ids in pending.items()]
-    return replace(proposal, new_record=new_record, pending=pending, effects=(*proposal.effects, *effects))
+    return replace(proposal, new_record=new_record, pending=pending, effects=(*effects, *proposal.effects))
 
 
 def _describe_pending(proposal: Proposal, name: str, step_ids: Sequence[str]) -> Effect:
