@@ -56,15 +56,15 @@ def _rank_state(state: str) -> int:
     return {"failed": 0, "warning": 1}.get(state, 2)
 
 
-def join_origins(rows_by_origin: RowsByOrigin) -> list[MatrixRow]:
-    """Return one row for each hostname and for each other problem, with the problems first."""
+def join_origins(rows_by_origin: RowsByOrigin, order: Mapping[str, int] | None = None) -> list[MatrixRow]:
+    """Return one row for each hostname and for each other problem: the problems first, then clusters by `order`."""
     results: dict[tuple[str, ...], dict[str, HostRow]] = {}
     for origin, host_rows in rows_by_origin.items():
         for row in host_rows:
             results.setdefault(row.key if row.host else (*row.key, origin), {})[origin] = row
     rows = [MatrixRow(key, next(iter(cells.values())).host, (cells,)) for key, cells in results.items()]
-    order = list(dict.fromkeys(row.worst.cluster for row in rows))
-    return sorted(rows, key=lambda row: (_rank_state(row.worst.state), order.index(row.worst.cluster)))
+    positions = order or {}
+    return sorted(rows, key=lambda row: (_rank_state(row.worst.state), positions.get(row.worst.cluster, 0)))
 
 
 def filter_rows(rows: Sequence[MatrixRow], pattern: str) -> list[MatrixRow]:

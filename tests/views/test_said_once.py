@@ -40,8 +40,8 @@ def test_status_names_both_causes(faults):
     output = io.StringIO()
     status.text(TextStream(output), overview(snapshot, diagnosis), diagnosis, snapshot)
     first, second = output.getvalue().splitlines()[2:4]
-    assert first.endswith(f" {GATEWAY}")
-    assert second.endswith(" manufacturer/orderer-manufacturer-1 in north: no Kubernetes node has enough free CPU.")
+    assert first.endswith(f" {GATEWAY} Service haproxy-ingress was changed manually.")
+    assert " manufacturer/orderer-manufacturer-1 in north: no Kubernetes node has enough free CPU." in second
 
 
 def test_diagnose_gives_each_manual_change_its_symptom_and_its_fix(faults):

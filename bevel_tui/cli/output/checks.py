@@ -100,7 +100,8 @@ def _print_problems(printer: TextStream, problems: Sequence[Problem], canvas: Ca
             if needed <= room or (problem is shown[0] and not evidence):
                 evidence.append(fact)
                 room -= needed
-        printer.problem(replace(problem, evidence=tuple(evidence)))
+        # A traced path has already located the fault.
+        printer.problem(replace(problem, evidence=tuple(evidence)), evidence=problem.trace is None)
     hidden = len(problems) - len(shown)
     if hidden:
         printer.line((f"  and {plural(hidden, 'more problem')}", "bold"))

@@ -132,8 +132,10 @@ def _print_causes(printer: TextStream, diagnosis: Diagnosis, label: str = "Cause
     for group in shown:
         heading = label if group is shown[0] else ""
         more = f" ({plural(hidden, 'more problem')})" if hidden and group is shown[-1] else ""
-        sentence = f"{state_cause(group[0])}{more}"
-        printer.line((heading, "bold"), " " * (8 - len(heading)), printer.sign(group[0].severity), sentence, hang=10)
+        root = group[0]
+        change = f" {root.kind} {root.name} was changed manually." if root.facts.symptom else ""
+        sentence = f"{state_cause(root)}{change}{more}"
+        printer.line((heading, "bold"), " " * (8 - len(heading)), printer.sign(root.severity), sentence, hang=10)
 
 
 def _print_changes(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis) -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 
@@ -17,14 +16,20 @@ def add_symptoms(diagnosis: Diagnosis) -> Diagnosis:
 def _add_symptom(diagnosis: Diagnosis, change: Finding) -> Finding:
     if change.code != "CHANGED" or change.facts.also_changed:  # the same change to several objects is the news
         return change
-    # The Ledger line already reports an outage.
-    symptoms = [one for one in diagnosis.consequences(change) if one.code not in (OUTAGE, "CHANGED")]
+    symptoms = list(filter(_is_telling, diagnosis.consequences(change)))
     if not symptoms:
         return change
     symptom = min(symptoms, key=_rank_symptom)
     return change.with_facts(replace(change.facts, symptom=get_short_cause(symptom), symptom_code=symptom.code))
 
 
+def _is_telling(symptom: Finding) -> bool:
+    """Return whether a consequence says more than the Ledger line, in words of our own instead of a raw error."""
+    if symptom.kind == "Host":
+        return symptom.trace is not None and bool(symptom.trace.cause)
+    return symptom.kind != "Ledger" and symptom.code != "CHANGED"
+
+
 def _rank_symptom(symptom: Finding) -> tuple[bool, bool, bool]:
-    """Prefer what a pod shows, and then a traced request, to their effects on Services and on the ledger."""
+    """Prefer what a pod shows, and then a traced request, to their effects on workloads and Services."""
     return symptom.severity == "info", symptom.kind != "Pod", symptom.trace is None

@@ -89,9 +89,9 @@ class ReachabilityPanel(TabbedLines):
         if (tuple(checks), is_running) != self._source:
             self._source = (tuple(checks), is_running)
             self.rows_by_origin = list_rows_by_origin(checks, is_running=is_running, planned=planned)
-            self._hosts = host_matrix.join_origins(self.rows_by_origin)
             awaited = [cluster for cluster, _ in planned if is_running]
             order = rank_clusters(checks, first=(HERE, *awaited))
+            self._hosts = host_matrix.join_origins(self.rows_by_origin, order)
             self._origins = sorted({*self.rows_by_origin, *awaited}, key=order.__getitem__)
             self._update_rows()
 

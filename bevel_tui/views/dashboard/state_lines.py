@@ -56,7 +56,7 @@ def _locate_faults(situation: Situation) -> str:
     clusters = dict.fromkeys(root.cluster for root in roots)
     if len(roots) < 2 or "" in clusters:
         return ""
-    return f"{len(roots)} faults in {join_names(clusters, most=3)}"
+    return f"faults in {join_names(clusters, most=3)}"
 
 
 def _describe_duration(situation: Situation, now: float) -> str:

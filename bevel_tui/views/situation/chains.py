@@ -87,7 +87,7 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
     sentence = fix.cause
     change = find_change(snapshot, root)
     time = convert_time(snapshot, root.cluster, parse_time(change.when)) if change else None
-    manual_change = describe_manual_change(change) if change and root.facts.symptom else ""
+    manual_change = _describe_edit(change) if change and root.facts.symptom else ""
     if manual_change:
         sentence = state_cause(root)
     elif change and root.code == "CHANGED":
@@ -266,6 +266,14 @@ def _get_subject(finding: Finding) -> ScreenSubject:
 
 def _quote(findings: Iterable[Finding]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(line for finding in findings for line in (finding.cause, *list_new_evidence(finding))))
+
+
+def _describe_edit(change: ChangedObject) -> str:
+    """Describe a manual change with its values first, because a narrow screen cuts the sentence short."""
+    if change.fields in ((CREATED,), (DELETED,)):
+        return describe_manual_change(change)
+    means = f", with {change.by}" if change.by else ""
+    return f"Changed {describe_fields(change)} in {change.kind} {change.name}{means}."
 
 
 def describe_manual_change(change: ChangedObject) -> str:

@@ -51,7 +51,7 @@ async def test_a_new_incident_opens_the_page_once_the_user_is_idle():
 async def test_two_faults_are_both_named_with_their_places(size):
     async with dashboard(Played(two_faults()), size) as (pilot, _):
         shown = picture(pilot.app)
-        assert "2 faults in west and north" in " ".join(shown.split())
+        assert ": faults in west and north" in " ".join(shown.split())
         assert "The gateway's Service in west selects no ready pod." in shown
         assert "manufacturer/orderer-manufacturer-1 in north: no Kubernetes" in shown
         assert re.search(r"1 Incident.* 2 Reachability.* 3 Nodes +4 Changes", shown)
