@@ -63,12 +63,16 @@ def to_json(plan: Plan) -> str:
 # ---------------------------------------------------------------- text
 
 
-def text(plan: Plan) -> str:
-    """Return the plan as plain text with a final newline. Lines wrap at 80 columns, but long names are not split."""
-    return "\n".join(line.rstrip() for line in _render_lines(plan)) + "\n"
+def text(plan: Plan, cluster_order: Sequence[str] = ()) -> str:
+    """Return the plan as plain text with a final newline. Lines wrap at 80 columns, but long names are not split.
+
+    The clusters in `cluster_order` come first, and the others follow by name.
+    """
+    clusters = [name for name in dict.fromkeys((*cluster_order, *plan.clusters)) if name in plan.clusters]
+    return "\n".join(line.rstrip() for line in _render_lines(plan, clusters)) + "\n"
 
 
-def _render_lines(plan: Plan) -> Iterator[str]:
+def _render_lines(plan: Plan, clusters: Sequence[str]) -> Iterator[str]:
     counts = {"cluster": len(plan.clusters), "step": len(plan.steps), "release": len(select_releases(plan.steps))}
     yield f"Plan {plan.id} for network {plan.network_name} ({plan.platform})"
     yield ", ".join(_count_noun(number, noun) for noun, number in counts.items())
@@ -76,7 +80,7 @@ def _render_lines(plan: Plan) -> Iterator[str]:
     for note in plan.notes:
         yield from _wrap_text(note, "  note: ", "        ")
     handoff_files = _list_handoff_files(plan)
-    for cluster in plan.clusters:
+    for cluster in clusters:
         yield ""
         yield from _render_cluster(plan, cluster, handoff_files)
     yield ""

@@ -11,7 +11,9 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui.api.repairs import list_repairs
 from bevel_tui.diagnosis.configuration.descriptions import list_configuration_rows
+from bevel_tui.diagnosis.finish import finish_finding
 from bevel_tui.diagnosis.rules.ledger_settings import (
     list_configuration_suspects,
     report_ledger_settings,
@@ -132,6 +134,13 @@ def test_a_deployed_channel_has_nothing_to_report_and_stores_no_certificate():
     assert (configuration.differences, configuration.blocking) == ((), ())
     assert configuration.find_setting("Application/makerMSP/MSP/root_certs").value.startswith("ca.maker (key ")
     assert "CERTIFICATE" not in repr(configuration)
+
+
+def test_a_setting_lies_in_no_cluster_but_offers_its_networks_deployment():
+    snapshot = take_snapshot(evaluate(DEPLOYED, SLOW))
+    (finding,) = map(finish_finding, report_ledger_settings(snapshot))
+    assert finding.cluster == ""
+    assert [(action.kind, action.network) for action in list_repairs(snapshot, finding)] == [("retry-release", "trade")]
 
 
 def test_the_same_change_to_two_channels_is_one_finding_with_one_repair():

@@ -8,6 +8,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.cli.output import status
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.plan import render
 from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
@@ -119,3 +120,9 @@ def test_the_transaction_rate_is_not_diluted_by_an_idle_past():
     for number, time in enumerate([*range(0, 570, 60), *range(570, 600)]):
         view.apply(replace(busy if time >= 570 else empty, number=number, time=float(time)))
     assert view.describe_state(600.0).endswith("; 60.0 blocks and 60.0 transactions per minute")
+
+
+def test_a_plan_lists_its_clusters_in_the_given_order():
+    lines = render.text(api.plan(api.load("fabric-three-clusters")), ["east", "west", "north"]).splitlines()
+    headings = [line.split()[1].rstrip(":,") for line in lines if line.lower().startswith("cluster ")]
+    assert headings == ["east", "west", "north"]

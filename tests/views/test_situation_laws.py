@@ -23,7 +23,6 @@ from bevel_tui.views.drawing import draw
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.overview import overview
-from bevel_tui.views.situation.causes import PLACELESS_KINDS
 from bevel_tui.views.situation.chains import list_cluster_chains
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.state_labels import CAUSE, strip_styles, style
@@ -75,7 +74,7 @@ def check_map(snapshot, situation, drawing):
     for canvas in (Canvas(138, 12), Canvas(78, 4), Canvas(78, 3), Canvas(40, 2)) if situation.nodes else ():
         spans = [span for line in draw(drawing, canvas).lines for span in line]
         is_marked = any("✗" in text and kind == style(CAUSE) for text, kind in spans)
-        assert bool(kinds - {"Ledger", *PLACELESS_KINDS}) <= is_marked <= bool(kinds), canvas
+        assert bool(kinds - {"Ledger", "Setting", "Clock"}) <= is_marked <= bool(kinds), canvas
     passed = {(check.vantage, check.cluster) for check in snapshot.checks if check.status == "ok"}
     assert {link for link, mark in drawing.links.items() if mark == "ok"} <= passed
 

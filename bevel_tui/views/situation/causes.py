@@ -15,9 +15,6 @@ from bevel_tui.views.finding_groups import list_consequences
 from bevel_tui.views.network_state import NetworkState
 from bevel_tui.views.state_labels import CAUSE, SUSPECT
 
-#: findings about these kinds lie in no cluster, so the map marks nothing for them
-PLACELESS_KINDS = frozenset({"Setting", "Clock"})
-
 
 class MarkedCause(NamedTuple):
     """The place of a root finding, and its mark: `CAUSE`, `SUSPECT` or, if it explains nothing, ``warning``."""

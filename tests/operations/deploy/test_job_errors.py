@@ -155,6 +155,25 @@ async def test_a_crashing_pod_of_a_needed_release_is_named(world: Any) -> None:
 
 
 @pytest.mark.looptime(start=0)
+async def test_the_old_error_of_a_container_that_is_ready_again_is_not_printed(world: Any) -> None:
+    cluster = world.clusters["east"]
+    cluster.stuck.add("validator-1")
+    owner = {"kind": "Job", "name": "genesis-init", "controller": True}
+    ended = {"terminated": {"exitCode": 2}}
+    recovered = {"name": "ca", "ready": True, "restartCount": 1, "state": {"running": {}}, "lastState": ended}
+    pod = {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": "genesis-init-old", "namespace": "alpha", "ownerReferences": [owner]},
+        "status": {"phase": "Running", "containerStatuses": [recovered]},
+    }
+    cluster.log["alpha/genesis-init-old/ca"] = ("panic: no key",)
+    asyncio.get_running_loop().call_later(60, cluster.put, pod)
+    events = await world.run(timeout=120.0)
+    assert not [event for event in events if event.type == "log-line" and "panic" in event.text]
+
+
+@pytest.mark.looptime(start=0)
 async def test_known_log_line_is_no_error_until_the_job_has_failed_for_good(world: Any) -> None:
     cluster = world.clusters["east"]
     cluster.stuck.add("genesis-init")
