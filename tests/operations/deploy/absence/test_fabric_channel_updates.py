@@ -1,0 +1,28 @@
+"""Changes to a Fabric network's channels, peers and users while its founder's cluster is away."""
+
+import pytest
+
+from tests.deployed import with_deployed_copy
+from tests.operations.deploy.absence.outages import TRADE, complete, edit, outage, refuse
+
+pytestmark = [pytest.mark.timeout(300), pytest.mark.repeated]
+
+
+@with_deployed_copy(TRADE)
+async def test_those_present_sign_and_nothing_reruns_at_the_return(deployed):
+    batch = ("platform.channels.0.batch", {"timeout": "1s"})
+    wanted = edit(deployed.network, batch, ("organizations.1.fabric.peers", 2))
+    async with outage(deployed, "east"):
+        changed, _ = await complete(deployed, wanted)
+    assert "west/carrier-net/peer1-orders" in changed
+    assert sorted(step.partition("/")[0] for step in changed if "-update-" in step) == ["north", "west"]
+    changed, _ = await complete(deployed, wanted)
+    assert not changed
+
+
+@with_deployed_copy(TRADE)
+async def test_a_new_orderer_needs_all_ordering_organizations(deployed):
+    async with outage(deployed, "east"):
+        refusal = await refuse(deployed, edit(deployed.network, ("organizations.1.fabric.orderers", 2)))
+    assert refusal.exit_code == 3
+    assert "maker is needed because" in refusal.error
