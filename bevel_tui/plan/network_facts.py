@@ -15,6 +15,7 @@ from bevel_tui.network.permanent_facts import predict_facts, resolve_network
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_missing_corrections
+from bevel_tui.plan.decide.absence.received_steps import omit_pending_changes
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.key_evidence import KeyEvidence, collect_key_evidence, list_products
@@ -52,10 +53,11 @@ def build_network_facts(
             network.defaults is None
         ):  # resolve a preset's defaults, because readers treat the document as a stored record
             document = dump(resolve_network(network, recorded_state))
-        plan = planner(network, recorded_state)
+        plan = omit_pending_changes(planner(network, recorded_state), recorded_state, planner)
     except BevelError:
         return _describe_preset(network, document)
     facts = describe_network(network, document, plan, recorded_state)
+    facts = replace(facts, pending=recorded_state.pending if recorded_state else {})
     return _mark_unproven(facts, plan, collect_key_evidence(founding or {}, planner))
 
 

@@ -326,6 +326,8 @@ class NetworkFacts:
     endpoints: tuple[PlannedEndpoint, ...] = ()
     other_contexts: tuple[str, ...] = ()
     voters: tuple[ListedVoters, ...] = ()
+    #: the IDs of the steps that each organization has missed; `steps` has only what the organization has received
+    pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     def list_endpoints(self, organization: str, release: str) -> list[PlannedEndpoint]:
         """Return the endpoints of one node."""
