@@ -68,3 +68,14 @@ async def test_a_minority_of_the_clusters_cannot_change_the_network(deployed):
     async with outage(deployed, "north"), outage(deployed, "east"):
         refusal = await refuse(deployed, edit(deployed.network, MEMBER))
     assert refusal.exit_code == 3 and "too few of your clusters respond" in refusal.error
+
+
+@with_deployed_copy(BESU)
+async def test_a_new_organization_learns_the_absent_validators_from_a_stored_copy(deployed):
+    organizations = [one.model_dump(mode="json", exclude_defaults=True) for one in deployed.network.organizations]
+    insurer = {"name": "insurer", "cluster": "west", "besu": {"validators": 1, "members": 0}}
+    async with outage(deployed, "north"):
+        changed, pending = await complete(
+            deployed, edit(deployed.network, ("organizations", [*organizations, insurer]))
+        )
+    assert "west/insurer-bes/admit-validators" in changed and pending
