@@ -1,0 +1,84 @@
+"""Commands on the README's Fabric network while one of its three clusters is away or cut off."""
+
+import asyncio
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.records.errors import BevelError
+from bevel_tui.sandbox.faults.inject import activate_fault
+from tests.deployed import with_deployed_copy
+from tests.operations.deploy.absence.outages import TRADE, complete, edit, outage, preview, refuse
+
+pytestmark = pytest.mark.timeout(300)
+
+LABELS = ("pods", {"labels": {"team": "ledger"}})
+UPGRADE = (
+    ("platform.chaincodes.0.sequence", 2),
+    ("platform.chaincodes.0.version", "2"),
+    ("platform.chaincodes.0.external.image", "registry.example.test/assets:2"),
+)
+
+
+async def renew(deployed, **options):
+    """Return the renewed identities, and the error with which the renewal ends."""
+    renewed = set()
+    with pytest.raises(BevelError) as raised:
+        async for one in api.renew(deployed.network, 400 * 86400, kubeconfig=deployed.options.kubeconfig, **options):
+            if one.state == "renewed":
+                renewed.add(f"{one.organization}/{one.name}")
+    return renewed, raised.value
+
+
+@with_deployed_copy(TRADE)
+async def test_an_absent_organization_gets_its_users_and_peers_when_it_returns(deployed):
+    users = [(f"organizations.{number}.fabric.users", [{"name": "clerk"}]) for number in (1, 2)]
+    wanted = edit(deployed.network, *users, ("organizations.2.fabric.peers", 2))
+    async with outage(deployed, "north"):
+        changed, pending = await complete(deployed, wanted)
+    assert (changed, len(pending)) == ({"west/carrier-net/peer0"}, 1)
+    snapshot = await api.snapshot([wanted], kubeconfig=deployed.options.kubeconfig, probe=True)
+    assert [finding.code for finding in diagnose(snapshot).findings] == ["CHANGES-PENDING"]
+    changed, pending = await complete(deployed, wanted)
+    assert {"north/bank-net/peer0", "north/bank-net/peer1"} <= changed and not pending
+    assert not (await preview(deployed, wanted)).changes
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("selected", [(), ("maker", "carrier")], ids=["plain", "as"])
+@with_deployed_copy(TRADE)
+async def test_two_edits_complete_with_a_majority_and_the_return_catches_up(deployed, selected):
+    first = edit(
+        deployed.network, ("organizations.1.fabric.peers", 2), ("platform.channels.0.batch", {"timeout": "1s"})
+    )
+    second = edit(first, *UPGRADE)
+    async with outage(deployed, "north"):
+        await complete(deployed, first, *selected)
+        changed, _ = await complete(deployed, second, *selected)
+        assert {"east/maker-net/cc-assets", "west/carrier-net/cc-assets"} <= changed
+        assert "north/bank-net/cc-assets" in (await preview(deployed, second)).pending["bank"]
+    changed, _ = await complete(deployed, second)
+    assert "north/bank-net/cc-assets" in changed and all(step.startswith("north/") for step in changed)
+
+
+@pytest.mark.repeated
+@with_deployed_copy(TRADE)
+async def test_a_renewal_needs_consent_for_its_restarts_and_reports_the_skipped_cluster(deployed):
+    async with outage(deployed, "north"):
+        renewed, error = await renew(deployed)
+        assert (renewed, error.exit_code) == (set(), 2)
+        renewed, error = await renew(deployed, allow_destructive=["ledger-pause"])
+    assert {"maker/orderer1", "carrier/peer0"} <= renewed and error.exit_code == 3
+
+
+@pytest.mark.repeated
+@with_deployed_copy(TRADE)
+async def test_a_run_does_not_wait_for_a_cluster_that_is_cut_off(deployed):
+    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "partition:bevel-north")
+    await asyncio.sleep(60)
+    assert "--allow-destructive ledger-pause" in (await refuse(deployed, edit(deployed.network, LABELS))).remedy
+    upgraded = edit(deployed.network, *UPGRADE)
+    assert (await refuse(deployed, upgraded)).remedy.endswith("--as maker --as carrier")
+    changed, pending = await complete(deployed, upgraded, "maker", "carrier")
+    assert "east/maker-net/cc-assets" in changed and pending
