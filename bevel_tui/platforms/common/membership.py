@@ -19,9 +19,10 @@ from bevel_tui.records.network import Network
 QUORUM = "quorum"
 #: the `Effect.code` for a change that loses the quorum
 QUORUM_LOST = "quorum-lost"
-#: `Effect.code`: an orderer gets or loses its vote in a channel
+#: `Effect.code`: an orderer gets or loses its vote in a channel, or an organization its right to run one
 CONSENTER_JOINS = "consenter-joins"
 CONSENTER_LEAVES = "consenter-leaves"
+ADMISSION_UNDONE = "ordering-organization-leaves"
 #: `Effect.code`: nodes that may have blocks get the genesis of a different chain
 OTHER_CHAIN = "genesis-of-other-chain"
 

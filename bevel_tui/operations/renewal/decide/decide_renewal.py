@@ -12,7 +12,7 @@ from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope, l
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.observed_state import apply_to_each
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, find_preparing_container
-from bevel_tui.platforms.common.membership import CONSENTER_JOINS, CONSENTER_LEAVES
+from bevel_tui.platforms.common.membership import ADMISSION_UNDONE, CONSENTER_JOINS, CONSENTER_LEAVES
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal
@@ -77,7 +77,9 @@ def _refuse_during_orderer_change(proposal: Proposal) -> None:
     facts = proposal.former_state
     if facts is None or facts.is_complete:
         return
-    if any(effect.code in (CONSENTER_JOINS, CONSENTER_LEAVES) for effect in list_effects(facts, facts.applied)):
+    # one of these would continue the change, and the other would roll it back
+    effects = (*list_effects(facts, proposal.network), *list_effects(facts, facts.applied))
+    if any(effect.code in (CONSENTER_JOINS, CONSENTER_LEAVES, ADMISSION_UNDONE) for effect in effects):
         name = proposal.network.name
         raise BevelError(
             Code.DESTRUCTIVE,

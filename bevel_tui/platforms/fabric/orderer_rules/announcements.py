@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.platforms.common.membership import CONSENTER_JOINS, CONSENTER_LEAVES
+from bevel_tui.platforms.common.membership import ADMISSION_UNDONE, CONSENTER_JOINS, CONSENTER_LEAVES
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.fabric.channel_members import owner_of
 from bevel_tui.platforms.fabric.history import ChannelHistory
@@ -74,9 +74,7 @@ def _describe_undone_admissions(planned: ChannelHistory, wanted: Network) -> Ite
             channels_by_owner.setdefault(update.organization, []).append(update.channel)
     for owner, names in channels_by_owner.items():
         group = f"the ordering organizations of {_name_channels(names)}"
-        yield make_effect(
-            "ordering-organization-leaves", owner, f"{owner} leaves {group}", result=f"{owner} left {group}"
-        )
+        yield make_effect(ADMISSION_UNDONE, owner, f"{owner} leaves {group}", result=f"{owner} left {group}")
 
 
 def _describe_disclosures(
