@@ -21,7 +21,7 @@ from tests.faults.scene import ended
 from tests.sandbox.older_volumes import find_nodes, scale
 
 CENTRAL = str(Path(__file__).with_name("central.yaml"))
-OLD_ORDERERS = ("orderer2", "orderer3")
+OLD_ORDERERS = ("maker/orderer2", "maker/orderer3")
 NEW_ORDERERS = ("orderer-carrier-1", "orderer-bank-1")
 CENTRAL_CONSENTERS = ["orderer1", "orderer2", "orderer3"]
 SPREAD_CONSENTERS = ["orderer-bank-1", "orderer-carrier-1", "orderer1"]
@@ -57,10 +57,12 @@ class OrdererScene(Disaster):
         """Fail unless each channel has a leader, and each running peer knows only orderers that accept transactions."""
         orderers = blocks.running_nodes(self.world, blocks.ORDERER_PORT)
         peers = blocks.running_nodes(self.world, blocks.PEER_PORT)
+        contexts = {cluster.context for cluster in self.network.clusters}
         for channel in self.channels.values():
             assert blocks.find_leader(self.world, channel, orderers)
             for peer in channel.peers & peers.keys():
-                check_endpoints(channel, peer, peers[peer].site, orderers)
+                if peers[peer].site.name in contexts:
+                    check_endpoints(channel, peer, peers[peer].site, orderers)
 
     async def change(self, document, *consents, **options):
         """Deploy a preset, and return the events."""

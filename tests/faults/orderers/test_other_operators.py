@@ -12,7 +12,7 @@ from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.load import parse
 from bevel_tui.network.ownership import seen_by
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.sandbox.faults.outage import cut_off_cluster
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.deployed import SPEED, Deployed
@@ -40,26 +40,42 @@ async def start_clusters(folder, document):
 
 
 async def deploy_separately(scene):
-    """Let each organization deploy by itself, and send the others a bundle whenever it has something for them."""
+    """Let each organization deploy by itself, and send the others a bundle every 20 seconds if it has made progress."""
     names = [organization.name for organization in scene.network.organizations]
     options = RunOptions(kubeconfig=scene.kubeconfig)
 
+    has_news = dict.fromkeys(names, False)
+
+    async def send_bundles():
+        while True:
+            await asyncio.sleep(20)
+            for name in [name for name in names if has_news[name]]:
+                has_news[name] = False
+                for other in set(names) - {name}:
+                    await send_bundle(name, other)
+
+    async def send_bundle(name, other):
+        try:
+            bundle = await api.hand_over(seen_by(scene.network, [name]), [other], options)
+        except BevelError as error:
+            assert error.code in (Code.HANDOFF_EMPTY, Code.USAGE), error  # nothing yet, or nothing at all
+        else:
+            await api.take_over(seen_by(scene.network, [other]), bundle, options)
+
     async def operate(name):
+        def note_progress(event):
+            has_news[name] |= event.type == "step-finished" and event.outcome == "ok"
+
         own_side = seen_by(scene.network, [name])
-
-        async def send_bundle(event):
-            if event.type == "step-finished" and event.step.startswith("handoff/") and f"/{name}->" in event.step:
-                other = event.step.partition("->")[2].partition("/")[0]
-                with contextlib.suppress(BevelError):  # an organization's handoffs to itself need no bundle
-                    bundle = await api.hand_over(own_side, [other], options)
-                    await api.take_over(seen_by(scene.network, [other]), bundle, options)
-
         events = await scene.deploy(
-            network=own_side, when=send_bundle, allow_destructive=OLD_ORDERERS, check=False, timeout=900
+            network=own_side, when=note_progress, allow_destructive=OLD_ORDERERS, check=False, timeout=1800
         )
         return ended(events)
 
+    courier = asyncio.create_task(send_bundles())
     outcomes = await asyncio.gather(*map(operate, names))
+    assert not courier.done(), courier.exception()
+    courier.cancel()
     assert [code for code, _ in outcomes] == [0] * len(names), outcomes
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from pathlib import Path
 
 import pytest
 import yaml
@@ -13,6 +14,8 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.network.save import dump
 from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox.faults.outage import cut_off_cluster
+from bevel_tui.views.change_list import draw_preview
+from bevel_tui.views.text_width import Canvas
 from tests.deployed import with_deployed_copy
 from tests.faults.orderers.orderer_scene import (
     CENTRAL,
@@ -46,6 +49,16 @@ async def test_a_member_gets_an_orderer_that_its_restarted_peer_then_uses(deploy
     await scene.change(document, "orderer3", check=False)
     assert scene.list_consenters("allchannel") == ["orderer-carrier-1", "orderer1", "orderer2"]
     assert scene.count_consenters_over_time("allchannel") == [3, 4, 3]
+
+
+@pytest.mark.repeated
+@with_deployed_copy(CENTRAL)
+async def test_the_plan_says_what_spreading_the_orderers_means(deployed, tmp_path):
+    scene = OrdererScene(deployed, tmp_path)
+    scene.use(read_preset(1, 1, 1))
+    preview = await api.preview(scene.network, RunOptions(kubeconfig=scene.kubeconfig, allow_destructive=OLD_ORDERERS))
+    lines = ["".join(span[0] for span in line) for line in draw_preview("trade", preview, Canvas(200))]
+    assert lines == Path(CENTRAL).with_name("spreading_plan.txt").read_text().splitlines(), "\n".join(lines)
 
 
 @pytest.mark.repeated
