@@ -7,6 +7,7 @@ that restarts the same nodes.
 
 from __future__ import annotations
 
+from bevel_tui.plan.decide.effects.permanence.way_back import mark_lasting
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.records.effects import PERMANENT_CHANGE, Effect, ShownEffects
@@ -49,6 +50,8 @@ def require_consent(proposal: Proposal) -> None:
 def _was_shown(effect: Effect, shown: ShownEffects) -> bool:
     """Return whether the user was shown this effect, or the same effect on a superset of its objects."""
     if effect in shown.effects or effect.code == PERMANENT_CHANGE:  # it is about a later run, not about this one
+        return True
+    if mark_lasting(effect) in shown.effects:  # the check under the Lease doesn't plan the way back
         return True
     alike = [other for other in shown.effects if (other.code, other.is_loss) == (effect.code, effect.is_loss)]
     shown_objects = {name for other in alike for name in other.objects}

@@ -48,7 +48,7 @@ def announce_permanent_changes(proposal: Proposal) -> Proposal:
     added = {each.name for each in proposal.network.organizations} - {
         each.name for each in former.deployed.organizations
     }
-    effects = [_mark_lasting(effect, added) for effect in proposal.effects]
+    effects = [mark_lasting(effect, added) for effect in proposal.effects]
     closed = _list_closed(former, new)
     announcements = [_describe_closing(closed)] if closed else []
     has_run = former.is_complete or former.completed is not None
@@ -63,7 +63,8 @@ def announce_permanent_changes(proposal: Proposal) -> Proposal:
     return replace(proposal, effects=(*effects, *dict.fromkeys(announcements)))
 
 
-def _mark_lasting(effect: Effect, added_organizations: Container[str]) -> Effect:
+def mark_lasting(effect: Effect, added_organizations: Container[str] = ()) -> Effect:
+    """Return the effect as a preview shows it: as a warning with a remark, if the ledger keeps its result for good."""
     is_part_of_addition = effect.code == "member-joins" and effect.subject in added_organizations
     if effect.code not in _LASTING or effect.is_one_way or is_part_of_addition:
         return effect
