@@ -113,8 +113,10 @@ def _print_plan(network: Network, output: str) -> None:
     from bevel_tui.plan import render
 
     deployment_plan = api.plan(network)
-    render_plan = {"text": render.text, "json": render.to_json, "mermaid": render.mermaid}[output]
-    text = render_plan(deployment_plan)
+    if output == "text":
+        text = render.text(deployment_plan, [cluster.name for cluster in network.clusters])
+    else:
+        text = render.to_json(deployment_plan) if output == "json" else render.mermaid(deployment_plan)
     if output == "text":
         from bevel_tui.network.defaults import resolve_defaults
         from bevel_tui.network.fatal_losses import describe_weak_points
