@@ -154,6 +154,8 @@ def list_preview_lines(network: str, preview: Preview) -> list[str]:
 def _write_headline(network: str, preview: Preview, counts: str) -> str:
     if is_blocked(preview):
         return f"Network {network} cannot be deployed with this preset."
+    if not preview.changes and preview.pending:
+        return f"Network {network} has pending changes, which this run cannot make."
     if not preview.changes:
         state = "was changed manually" if preview.manual_changes else "matches its preset"
         return f"Network {network} {state}. Nothing would change."

@@ -42,7 +42,9 @@ def to_json(network: str, preview: Preview) -> str:
     ]
     rows = [dataclasses.asdict(change) for change in preview.changes]
     corrections = [dataclasses.asdict(correction) for correction in preview.corrections]
-    document = {"network": network, "effects": effects, "changes": rows, "corrections": corrections}
+    document: dict[str, object] = {"network": network, "effects": effects, "changes": rows, "corrections": corrections}
+    if preview.pending:
+        document["pending"] = preview.pending
     listed = [row.model_dump() for row in preview.rows]
     return json.dumps({**document, "manual_changes": preview.manual_changes, "rows": listed}, indent=2)
 
@@ -77,8 +79,8 @@ def print_plan(printer: TextStream, network: str, preview: Preview, *, wide: boo
         return
     if preview.changes:
         printer.line("")
-    for line in (*_change_lines(preview.changes if wide else ()), *_list_remarks(network, preview)):
-        printer.line(line)
+    for text in (*_change_lines(preview.changes if wide else ()), *_list_remarks(network, preview)):
+        printer.line(text)
     if preview.changes and not wide:
         printer.line(("Use -o wide for the Helm releases and their values.", "dim"))
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import replace
+from typing import cast
 
 from bevel_tui.network.permanent_facts import Facts
 from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step, list_changed_steps
@@ -24,7 +25,8 @@ CHANGES_PENDING = "changes-pending"
 def find_last_states(proposal: Proposal, recorded_state: Facts) -> dict[str, Facts]:
     """Return the last state of each organization that may lack changes of an earlier deployment."""
     foreign = {one.name for one in proposal.network.organizations if not one.managed}  # a bundle may list them
-    last_states = {name: state for name, state in recorded_state.last_states.items() if name not in foreign}
+    stored_states = cast("Mapping[str, Facts]", recorded_state.last_states)  # mypy doesn't bind Self to a TypeVar
+    last_states = {name: state for name, state in stored_states.items() if name not in foreign}
     if recorded_state.completed is not None:  # nothing shows how far an absent cluster got with the last run
         completed_state = replace(recorded_state, applied=recorded_state.completed)
         for organization in recorded_state.applied.organizations:

@@ -10,7 +10,7 @@ from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.records.steps import CheckStep
+from bevel_tui.records.steps import CheckStep, Step
 
 
 def omit_pending_changes(plan: Plan, facts: PermanentFacts | None, planner: Planner) -> Plan:
@@ -21,7 +21,7 @@ def omit_pending_changes(plan: Plan, facts: PermanentFacts | None, planner: Plan
         facts, plan.steps, facts.last_states, lambda state: planner(state.applied, predict_facts(state, state.applied))
     )
     served = {endpoint.id for step in select_releases(steps) for endpoint in step.endpoints}
-    received = []
+    received: list[Step] = []
     for step in steps:
         if isinstance(step, CheckStep):
             received.append(replace(step, endpoints=tuple(one for one in step.endpoints if one.id in served)))
