@@ -96,7 +96,7 @@ class _UpdateOrder(FabricView):
         return any(one.name == step.organization and one.state == "existing" for one in self.network.organizations)
 
     def _list_needs(self, step: ReleaseStep) -> list[str]:
-        needs = []
+        needs: list[str] = []
         if step.id in self.gated:
             needs += self._find_submissions([self.gated[step.id]])
         for update in self.history.updates:
