@@ -15,6 +15,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import draw_action_items, list_failed_checks
+from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.ledger_explorer import LedgerView
 from bevel_tui.views.local_findings import add_node_names
@@ -126,3 +127,12 @@ def test_a_plan_lists_its_clusters_in_the_given_order():
     lines = render.text(api.plan(api.load("fabric-three-clusters")), ["east", "west", "north"]).splitlines()
     headings = [line.split()[1].rstrip(":,") for line in lines if line.lower().startswith("cluster ")]
     assert headings == ["east", "west", "north"]
+
+
+@pytest.mark.parametrize(("code", "ending"), [("destructive-change", ""), ("usage", " Nothing was changed.")])
+def test_the_headline_of_a_refusal_leaves_it_to_the_error_to_say_that_nothing_changed(code, ending):
+    finished = events.RunFinished(outcome="unusable", exit_code=2, duration=0, code=code, error="No.")
+    assert summarize_result(RunView.of([finished]), finished) == (
+        "failed",
+        f"The network could not be deployed.{ending}",
+    )
