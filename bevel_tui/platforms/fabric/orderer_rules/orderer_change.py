@@ -38,8 +38,8 @@ def list_consenter_changes(planned: ChannelHistory, wanted: Network) -> list[Con
     finished = [done for update in planned.updates if (done := _find_finished(update))]
     changes = []
     for channel in channels(wanted):
-        added = []
-        removed = []
+        added: list[str] = []
+        removed: list[str] = []
         for update in planned.updates:
             if update.channel == channel.name and update.orderer and update.state != "done":
                 (added if update.joins else removed).append(f"{update.organization}/{update.orderer}")
