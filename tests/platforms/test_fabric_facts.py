@@ -136,12 +136,13 @@ def test_an_organization_signs_its_own_removal():
     planned = replace(recorded_state.after(wanted), leaving=recorded_state.leaving)
     assert [(update.orderer, update.signers) for update in planned.ledger.updates] == [
         ("", ("a", "b")),
+        ("", ("b",)),
         ("orderer-b-2", ("b", "a")),
         ("orderer-b-1", ("b", "a")),
     ]
     assert not any(effect.is_guarded for effect in list_effects(recorded_state, wanted))
     own_steps = [step for step in releases(wanted, planned).values() if step.organization == "b"]
-    assert [(step.release, step.managed) for step in own_steps] == [(f"main-update-{n}", True) for n in (1, 2, 3)]
+    assert [(step.release, step.managed) for step in own_steps] == [(f"main-update-{n}", True) for n in (1, 2, 3, 4)]
     afterwards = stored(planned.settle({}, "complete"))
     assert to_data(afterwards.after(wanted)) == to_data(afterwards)
     grown = network("a", "b", orderers={"a": 2})

@@ -51,7 +51,7 @@ def _list_notes(network: Network) -> Sequence[str]:
 
 
 def _identify_outcome(chart: str, values: Mapping[str, Any]) -> str:
-    from bevel_tui.platforms.fabric.definitions.job_corrections import identify_outcome
+    from bevel_tui.platforms.fabric.steps.chaincode_corrections import identify_outcome
 
     return identify_outcome(chart, values)
 

@@ -22,9 +22,9 @@ from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.network.save import dump_record
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.operations.deploy.handoff.confirmations import identify_outcome
 from bevel_tui.operations.deploy.install.handoff_step import source_object
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
+from bevel_tui.plan.confirmations import identify_outcome
 from bevel_tui.plan.decide.steps.step_actions import inspect_objects
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView

@@ -7,9 +7,9 @@ from collections.abc import Callable, Sequence
 
 from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.clusters.state.received_bundles import ReceivedContent
-from bevel_tui.operations.deploy.handoff.confirmations import name_confirmed_outcome
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.confirmations import name_confirmed_outcome
 from bevel_tui.plan.ownership import run_needs, senders
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import HandoffStep, Step

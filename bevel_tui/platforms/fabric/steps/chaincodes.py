@@ -33,7 +33,6 @@ from bevel_tui.platforms.common.service_names import choose_service_suffix
 from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, format_invoke_arguments, list_admin_msp_items
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define
-from bevel_tui.platforms.fabric.definitions.job_corrections import correct_job, list_fixed_values
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import (
@@ -46,6 +45,7 @@ from bevel_tui.platforms.fabric.names import (
 )
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
+from bevel_tui.platforms.fabric.steps.chaincode_corrections import correct_job, list_fixed_values
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
