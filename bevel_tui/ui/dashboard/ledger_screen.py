@@ -121,7 +121,7 @@ class LedgerScreen(BaseScreen):
             yield Static("  transactions/min ")
             yield Sparkline(id="transactions-plot", summary_function=max)
         yield self._sent
-        yield Table("Node", "Organization", "Cluster", "State", "Block", id="ledger-nodes", title="Nodes")
+        yield Table("Node", "Cluster", "State", "Block", id="ledger-nodes", title="Nodes")
         yield RowTable("Time", "Block", "From", "Content", id="ledger-blocks", title="Blocks")
 
     def on_mount(self) -> None:
@@ -206,13 +206,14 @@ class LedgerScreen(BaseScreen):
         return [f"{height.node}: {height.problem}" for height in self._view.heights.values() if height.problem][:1]
 
     def _list_nodes(self) -> list[Row]:
-        """Return the node rows, with unresponsive nodes first, then nodes that are behind, then the rest."""
+        """Return the node rows, with unresponsive nodes first, then nodes that are behind, then by cluster."""
         rows = []
-        heights = self._view.heights.items()
+        order = {cluster.name: number for number, cluster in enumerate(self._network.clusters)}
+        heights = sorted(self._view.heights.items(), key=lambda item: order.get(item[1].cluster, len(order)))
         for key, height in sorted(heights, key=lambda item: (not item[1].problem, not self._view.is_behind(item[1]))):
             state, words = describe_height(height, self._view.count_missing(height))
-            name = f"{height.node} ({height.channel})" if height.channel else height.node
-            cells = (name, height.organization, height.cluster)
+            channel = f" ({height.channel})" if height.channel else ""
+            cells = (f"{height.organization}/{height.node}{channel}", height.cluster)
             rows.append(("/".join(key), (*map(plain_cell, cells), state_cell(state), plain_cell(words))))
         return rows
 
