@@ -67,8 +67,14 @@ def _build_plan(network: Network, recorded_state: PermanentFacts | None) -> Plan
     """Build the network's plan, taking its recorded state into account if there is any."""
     from bevel_tui.network.permanent_facts import predict_facts
     from bevel_tui.plan.build import build
+    from bevel_tui.platforms.registry import platform
 
-    return build(network, None if recorded_state is None else predict_facts(recorded_state, network))
+    if recorded_state is None:
+        return build(network, None)
+    facts = predict_facts(recorded_state, network)
+    # the operators finish at different times, so a bundle confirms whatever the slowest one may still wait for
+    reopen = getattr(platform(network.platform.type).history(), "reopen_updates", None)
+    return build(network, facts if reopen is None else replace(facts, ledger=reopen(facts)))
 
 
 async def take_over(network: Network, bundle: Bundle, options: RunOptions | None = None) -> Taken:

@@ -81,7 +81,8 @@ class History(Protocol):
     """The `history` module, which tracks facts about a running ledger beyond its ports and organizations.
 
     All methods are pure. A platform whose deployments restore the preset's values on the ledger also has
-    ``can_compare_settings(recorded_state)`` and ``has_outside_changes(recorded_state, network)``.
+    ``can_compare_settings(recorded_state)`` and ``has_outside_changes(recorded_state, network)``. One whose steps only
+    wait for unfinished changes has ``reopen_updates(recorded_state)``, which returns a history with all those waits.
     """
 
     def after(self, recorded_state: PermanentFacts, network: Network) -> object:

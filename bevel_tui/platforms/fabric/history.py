@@ -217,6 +217,17 @@ def describe_own_rules(recorded_state: PermanentFacts) -> str:
     return "changes to the channels' orderers" if any(map(ledger.has_changed_consenters, ledger.consenters)) else ""
 
 
+def reopen_updates(recorded_state: PermanentFacts) -> ChannelHistory:
+    """Return the history as if the updates among the current ordering organizations were unfinished. See `History`."""
+    ledger = get_channel_history(recorded_state)
+    owners = set(map(owner_of, list_orderers(recorded_state.applied)))
+    updates = []
+    for update in ledger.updates:
+        is_current = update.kind != "member" and not owners.isdisjoint(update.signers)
+        updates.append(replace(update, state="planned") if is_current else update)
+    return replace(ledger, updates=tuple(updates))
+
+
 def list_established_channels(recorded_state: PermanentFacts) -> set[str]:
     """Return the channels that were part of a complete deployment, so that they may have been changed since."""
     facts = read_facts(recorded_state)
@@ -382,6 +393,9 @@ def _settle_update(recorded_state: PermanentFacts, releases: Releases, update: U
         for name in update.signers
         if name in organizations and organizations[name].managed
     }
+    submitter = organizations.get(update.signers[-1]) if update.signers else None
+    if update.kind != "member" and submitter is not None and not submitter.managed:
+        return (replace(update, state="unknown"),)  # our nodes keep waiting for the other operator's confirmation
     is_submitted = bool(update.signers) and progress.get(update.signers[-1]) == "done"
     has_every_signer = organizations.keys() >= set(update.signers) or get_channel_history(recorded_state).is_presumed
     if is_submitted or (has_every_signer and set(progress.values()) <= {"done"}):

@@ -27,6 +27,7 @@ from bevel_tui.platforms.fabric.steps.orderer_joins import (
 )
 from bevel_tui.platforms.fabric.steps.ordering_changes import follow_ordering_updates
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, revise_step
+from bevel_tui.platforms.fabric.steps.restart_reports import add_restart_reports
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
 
@@ -51,7 +52,8 @@ def steps(network: Network, recorded_state: PermanentFacts, ports: PortMap) -> l
     changed_steps += plan_root_handoffs(FabricView(network), get_channel_history(recorded_state))
     all_steps = _drop_removed_needs(channel_updates.add_update_steps(network, recorded_state, changed_steps), planned)
     all_steps = [_adapt_further_join(step, recorded_state) for step in all_steps]
-    return follow_ordering_updates(network, recorded_state, all_steps)
+    all_steps = follow_ordering_updates(network, recorded_state, all_steps)
+    return add_restart_reports(network, get_channel_history(recorded_state), all_steps)
 
 
 def _adapt_step(
