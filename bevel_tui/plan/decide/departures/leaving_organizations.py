@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.network.model import Organization
-from bevel_tui.plan.decide.destructive_changes import is_harmless
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.removals import list_for_deployment
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
@@ -27,13 +27,12 @@ def list_unconfirmed_departures(proposal: Proposal, removed: Sequence[Step]) -> 
     if facts is None or any(effect.kind == "found" for effect in proposal.effects):
         return []
     staying = {organization.name for organization in proposal.network.organizations}
-    deleted = {step.organization for step in removed if not is_harmless(step)}
-    effects = []
-    for organization in facts.applied.organizations:
-        is_covered = organization.name in staying | deleted or organization.cluster in proposal.command.forgotten
-        if not is_covered and _has_joined(facts, organization):
-            effects.append(_describe_departure(organization))
-    return effects
+    leaving = [one for one in facts.applied.organizations if one.name not in staying and _has_joined(facts, one)]
+    if not leaving:
+        return []
+    asked = {effect.name for effect in list_for_deployment(proposal, removed) if effect.action == "delete-data"}
+    forgotten = proposal.command.forgotten
+    return [_describe_departure(one) for one in leaving if one.name not in asked and one.cluster not in forgotten]
 
 
 def _has_joined(facts: PermanentFacts, organization: Organization) -> bool:
