@@ -95,7 +95,7 @@ restored:
   close: 'applies releases in: beta-bes; effects: nodes-add'
   close-as-last: 'applies releases in: beta-bes; effects: nodes-add'
   stop: 'uninstalls in: alpha-bes'
-  stop-as-first: 'uninstalls in: alpha-bes'
+  stop-as-first: 'effects: voters-afterwards; uninstalls in: alpha-bes'
   stop-as-last: 'skips: remove-shared'
   purge: 'deletes data: alpha-bes beta-bes data-deleted; uninstalls in: alpha-bes'
   purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'

@@ -151,9 +151,9 @@ upgraded:
 killed-run:
   deploy-file: 'applies releases in: alpha-net; effects: batch-changes'
   deploy-as-first: 'applies releases in: alpha-net; effects: batch-changes'
-  deploy-as-last: 'effects: batch-changes'
+  deploy-as-last: 'refused: destructive-change; rules: change-part()'
   close: 'applies releases in: alpha-net; effects: batch-changes'
-  close-as-last: 'effects: batch-changes'
+  close-as-last: 'refused: destructive-change; rules: change-part()'
   stop: 'uninstalls in: alpha-net beta-net'
   stop-as-first: 'effects: ledger-stops; skips: remove-shared; uninstalls in: alpha-net'
   stop-as-last: 'effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
@@ -233,7 +233,7 @@ half-founded:
   put-back: not applicable
   force-rollback: not applicable
   revert-preset: not applicable
-  drop-organization: 'applies releases in: alpha-net; effects: member-stays'
+  drop-organization: 'refused: destructive-change; rules: set-field(beta)'
   purge-namesake: 'refused: destructive-change; rules: use-ledger()'
   restore-oldest: not applicable
   deploy-contract: not applicable
