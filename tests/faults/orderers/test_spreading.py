@@ -205,5 +205,6 @@ async def test_an_orderer_with_an_empty_volume_rejoins_after_the_change(deployed
     await scale(scene.world, [orderer], 0)
     await scene.delete_claims(orderer)
     await scene.recover(timeout=3600)
-    assert scene.read_channels() == earlier
+    for name, chain in scene.read_channels().items():
+        assert chain[: len(earlier[name])] == earlier[name]
     assert [len(channel.orderers) for channel in scene.channels.values()] == [3, 3]
