@@ -16,6 +16,7 @@ from bevel_tui.network.node_effects import count_nodes, has_data
 from bevel_tui.plan.change_list.edit_steps import trace_edits
 from bevel_tui.plan.change_list.pending_work import PendingWork
 from bevel_tui.plan.change_list.preset_rows import PresetEdit, list_ledger_entries
+from bevel_tui.plan.change_list.revocation_rows import list_revocation_rows
 from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.decision import NOTHING, pair_releases
 from bevel_tui.plan.decide.destructive_changes import is_harmless
@@ -75,8 +76,7 @@ def _list_stepless_rows(proposal: Proposal) -> Iterator[ChangeRow]:
     for name, organizations in list_forgotten_clusters(proposal).items():
         detail = f"forgotten with {join_names(organizations)}; anything that still runs there stays"
         yield ChangeRow(sign="-", subject=f"cluster {name}", detail=detail)
-    for name in proposal.revoking:
-        yield ChangeRow(sign="~", subject=f"{name}: revocation lists", detail="in its channels")
+    yield from list_revocation_rows(proposal)
 
 
 def _find_data_outcome(work: PendingWork, step_ids: Collection[str]) -> Literal["deleted", "reused"] | None:
