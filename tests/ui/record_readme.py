@@ -150,6 +150,7 @@ async def look_around(user: Recorder) -> None:
 
 async def lose_cluster(user: Recorder, network: Network, kubeconfig: str) -> None:
     user.caption = "A firewall cuts off a whole cluster, and the ledger keeps running"
+    await asyncio.sleep(60)  # so soon after the repair, the dashboard would take the partition for a passing symptom
     await set_partition(kubeconfig, is_cut=True, isolated=network.clusters[-1].context)
     await user.show_live(6, "DEGRADED", "not connected", after="1")
 
