@@ -1,4 +1,4 @@
-"""Peers get shorter timeouts only where another cluster can take over, and the preset can override them."""
+"""Peers get shorter timeouts where these help, and the preset can override them."""
 
 from __future__ import annotations
 
@@ -44,3 +44,15 @@ def test_a_restart_pauses_the_channel_while_another_orderer_is_absent():
     assert not list_pauses(network, restarting)
     (pause,) = list_pauses(network, restarting, absent=["east/supplychain-net/orderer1"])
     assert pause.reason == "channel allchannel pauses while carrier/orderer-carrier-1 restarts"
+
+
+def test_a_peer_gives_up_on_a_chaincode_server_before_the_commit_job_does():
+    variables = read_variables(find_peer(api.load("fabric-chaincode")))
+    assert variables["CORE_CHAINCODE_STARTUPTIMEOUT"] == "10s"
+
+
+def test_a_running_peer_keeps_its_wait_for_chaincode_servers():
+    peer = find_peer(api.load("fabric-chaincode"))
+    stored = list_revisions(peer)
+    del stored["chaincode-start-timeout"]
+    assert "CORE_CHAINCODE_STARTUPTIMEOUT" not in read_variables(revert_missing_corrections(peer, stored))

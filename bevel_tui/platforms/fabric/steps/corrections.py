@@ -65,12 +65,20 @@ CLUSTER_FAILOVER = Correction(
 LARGE_VALUES = Correction(
     "couchdb-large-values", "Any client can take all peers off their channel by writing one JSON value over 8 MB."
 )
+SERVER_START = Correction(
+    "chaincode-start-timeout", "Upgrading a chaincode while clients call it stops the peers for five minutes."
+)
 
 _CA = "fabric-ca-server"
 _ORDERER = "fabric-orderernode"
 _PEER = "fabric-peernode"
 _CONSOLE = "fabric-operations-console"
 _SERVER = "fabric-external-chaincode"
+
+#: Between the replacement of a chaincode's server and the commit of its definition, the server registers with an ID
+#: that the peer does not expect. A call then waits this long, 300s by default, and holds a lock that keeps the peer from
+#: committing any block, including the one with the definition. [fabric: core/chaincode/runtime_launcher.go]
+_START_TIMEOUT = "CORE_CHAINCODE_STARTUPTIMEOUT"
 
 _WITHOUT_KEYS = ContainerChange(removed_mounts=("certificates",))
 _WITH_TLS_KEY = replace(
@@ -125,7 +133,16 @@ def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
         step = mark_correction(CLUSTER_FAILOVER, step, _shorten_cluster_failover(network, step))
     if step.chart == _PEER and read_state_database(network) != "leveldb":
         step = mark_correction(LARGE_VALUES, step, _add_patch(step, LARGE_DOCUMENTS))
+    if step.chart == _PEER:
+        step = mark_correction(SERVER_START, step, _shorten_chaincode_start(network, step))
     return step
+
+
+def _shorten_chaincode_start(network: Network, step: ReleaseStep) -> ReleaseStep:
+    """Limit the wait for a chaincode server, unless the peer builds and starts chaincodes itself with Docker."""
+    if NO_DOCKER not in step.patches or _START_TIMEOUT in read_preset_env(network, step.cluster, "peer"):
+        return step
+    return correct_containers(step, {step.release: ContainerChange(env={_START_TIMEOUT: "10s"})})
 
 
 def _can_fail_over_between_clusters(network: Network) -> bool:
