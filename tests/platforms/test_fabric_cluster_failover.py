@@ -27,7 +27,7 @@ def test_only_networks_with_orderers_in_three_clusters_get_the_timeouts():
 def test_a_running_peer_keeps_its_timeouts():
     peer = find_peer(api.load("fabric-three-clusters"))
     stored = list_revisions(peer)
-    del stored["fabric-cluster-failover"]
+    del stored["fabric-cluster-failover"], stored["chaincode-start-timeout"]  # the later one changes the same list
     assert BROADCAST not in read_variables(revert_missing_corrections(peer, stored))
 
 
