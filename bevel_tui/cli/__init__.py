@@ -18,6 +18,7 @@ from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, EVERYDAY, HIDDEN, MODULES, SECTIONS, SHOWS_ALL
 from bevel_tui.cli.common.run_settings import SettingsDefaults, require_valid_settings
 from bevel_tui.clusters.shared_connections import share_connections
+from bevel_tui.clusters.silent_contexts import remember_silence
 from bevel_tui.records.errors import BevelError, ExitCode
 
 _EXIT_CODES = """\b
@@ -37,6 +38,8 @@ _KUBECTL_OPTIONS = ("--kubeconfig", "--context", "-n", "--namespace")
 _FLAGS = {"own": "--as", "contexts": "--context", "namespaces": "--namespace"}
 #: These commands share connections, because they reread some of the objects that were read to find the network.
 _OBSERVING_COMMANDS = ("status", "diagnose", "deploy", "plan")
+#: These commands connect several times, and must not wait for the same silent cluster each time.
+_RECONNECTING_COMMANDS = ("deploy", "plan", "close", "destroy", "renew", "backup", "contract", "connect")
 
 
 class _Commands(help_format.ClickGroup):
@@ -105,6 +108,8 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
         _refuse_misplaced_options(ctx, ("own", *options, "preset", "contexts", "namespaces"))
         if ctx.invoked_subcommand in _OBSERVING_COMMANDS:
             ctx.with_resource(share_connections())
+        if ctx.invoked_subcommand in _RECONNECTING_COMMANDS:
+            ctx.with_resource(remember_silence())
         return
     require_valid_settings(ctx)
     if preset is None:

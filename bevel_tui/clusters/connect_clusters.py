@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube import logins
+from bevel_tui.clusters.kube import logins, transport
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import kubeconfig_paths, read
 from bevel_tui.clusters.kube.guarded_client import GuardedClient
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.shared_connections import get_shared_connections
+from bevel_tui.clusters.silent_contexts import find_silence, record_silence
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.records.errors import REMEDY, BevelError, Code
@@ -37,10 +39,10 @@ async def connect_client(context: str, kubeconfig: str | None) -> KubeClient:
     """
     shared = get_shared_connections()
     if shared is None:
-        return await GuardedClient.connect(context, kubeconfig)
+        return await _connect_unless_silent(context, kubeconfig)
     key = (kubeconfig_paths(kubeconfig), context)
     if key not in shared.clients:
-        client = await GuardedClient.connect(context, kubeconfig)
+        client = await _connect_unless_silent(context, kubeconfig)
         if shared.has_ended:
             return client
         if shared.clients.setdefault(key, client) is client:
@@ -52,6 +54,20 @@ async def connect_client(context: str, kubeconfig: str | None) -> KubeClient:
     client.add_user()
     client.credentials.is_chosen |= not logins.is_listing.get()
     return client
+
+
+async def _connect_unless_silent(context: str, kubeconfig: str | None) -> GuardedClient:
+    known_error = find_silence(context, kubeconfig)
+    if known_error is not None:
+        raise known_error
+    loop = asyncio.get_running_loop()
+    started = loop.time()
+    try:
+        return await GuardedClient.connect(context, kubeconfig)
+    except BevelError as error:
+        if error.code is Code.CLUSTER_UNREACHABLE and loop.time() - started >= transport.FIRST_RESPONSE_TIMEOUT:
+            record_silence(context, kubeconfig, error)
+        raise
 
 
 async def connect_all(

@@ -13,9 +13,11 @@ from typing import Literal, NamedTuple
 from bevel_tui.clusters.connect_clusters import SANDBOX_DESCRIPTION, connect_client
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube import contexts, logins
+from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.caching_client import is_caching
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.contexts import ContextChoice
+from bevel_tui.clusters.silent_contexts import record_silence
 from bevel_tui.clusters.state.recorded_state_store import read_history
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
@@ -165,6 +167,7 @@ async def read_sites(
     failures: dict[ContextChoice, BevelError] = {}
 
     async def read(place: ContextChoice) -> None:
+        client = None
         try:
             async with logins.time_limit(_TIMEOUT_SECONDS):
                 client = await connect_client(place.context, place.kubeconfig or kubeconfig)
@@ -178,6 +181,10 @@ async def read_sites(
             failures[place] = error
         except TimeoutError:
             failures[place] = BevelError(Code.CLUSTER_UNREACHABLE, f"no response within {_TIMEOUT_SECONDS:.0f} s")
+            if client is None:
+                message = f"The cluster in context {place.context!r} cannot be reached: {failures[place].message}"
+                silence = AccessError(Code.CLUSTER_UNREACHABLE, "unreachable", message)
+                record_silence(place.context, place.kubeconfig or kubeconfig, silence)
 
     def list_sites() -> list[NetworkSite]:
         return [site for place in places for site in sites[place]]

@@ -12,6 +12,7 @@ from functools import partial
 
 from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.shared_connections import end_observation, share_connections
+from bevel_tui.clusters.silent_contexts import forget_silence, remember_silence
 from bevel_tui.operations.deploy import gateways_first
 from bevel_tui.operations.deploy.announce import announce_changes, announce_decisions, announce_effects, announce_steps
 from bevel_tui.operations.deploy.build_images import build_images
@@ -34,8 +35,11 @@ async def deploy_network(run: Run) -> bool:
     If there is nothing to change, the whole run, including its checks, shares a single observation of the clusters,
     unless a step fails or has to wait.
     """
-    with share_connections():
-        return await _deploy(run)
+    with share_connections(), remember_silence():
+        try:
+            return await _deploy(run)
+        finally:
+            forget_silence()
 
 
 async def _deploy(run: Run) -> bool:
