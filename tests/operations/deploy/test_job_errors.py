@@ -184,3 +184,21 @@ async def test_known_log_line_is_no_error_until_the_job_has_failed_for_good(worl
     seen = [(finding.code, finding.severity) for finding in findings]
     assert seen[:3] == [("JOB-BACKOFF", "warning"), ("JOB-BACKOFF", "error"), ("FAB-BLOCK", "error")]
     assert findings[0].remedy.startswith("No action is needed yet")
+
+
+@pytest.mark.looptime(start=0)
+async def test_a_failure_is_not_counted_again_when_the_container_restarts(world: Any) -> None:
+    cluster = world.clusters["east"]
+    cluster.stuck.add("genesis-init")
+    cluster.log["alpha/genesis-init-x/main"] = (REFUSED,)
+    ended = {"terminated": {"exitCode": 1}}
+    owner = {"kind": "Job", "name": "genesis-init", "controller": True}
+    metadata = {"name": "genesis-init-x", "namespace": "alpha", "uid": "x", "ownerReferences": [owner]}
+    failed = {"name": "main", "restartCount": 0, "state": ended}
+    restarted = {"name": "main", "restartCount": 1, "state": {"running": {"startedAt": ""}}, "lastState": ended}
+    for when, status in ((20, failed), (30, restarted)):
+        pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "status": {"containerStatuses": [status]}}
+        asyncio.get_running_loop().call_later(when, cluster.put, pod)
+    events = await world.run(timeout=120.0)
+    reasons = {reason for event in events if event.type == "step-waiting" for reason in event.waiting_for}
+    assert {reason for reason in reasons if REFUSED in reason} == {f"Job genesis-init failed: {REFUSED}"}

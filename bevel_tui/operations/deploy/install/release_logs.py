@@ -96,7 +96,8 @@ class ReleaseLogs:
             is_own_job = workload in own_workloads and workload.kind == "Job" and pod.uid not in self.objects.history
             for status in pod.all_statuses:
                 end = status.terminated or status.last_terminated
-                key = (pod.uid, status.name, status.restarts)
+                # A container that runs again has counted the restart, but still reports the end of its previous run.
+                key = (pod.uid, status.name, status.restarts - 1 if status.running else status.restarts)
                 # A container that was killed along with its pod does not explain the failure.
                 failed = end.exit_code != 0 and not pod.is_being_deleted
                 # A container that is ready again has got over the error of its previous run.
