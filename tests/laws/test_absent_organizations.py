@@ -32,6 +32,12 @@ def test_a_pod_setting_stays_pending_and_no_step_waits_for_it(ledger):
     assert changed_ids.isdisjoint(proposal.step_needs)
 
 
+def test_no_step_waits_for_the_hostnames_of_an_absent_organization():
+    proposal = propose_without("besu", "alpha", ("organizations.1.besu.members", 2))
+    names = {name for step in proposal.plan.steps if step.managed for wait in step.waits for name in wait.names}
+    assert {name.split(".")[-3] for name in names} == {"west"}
+
+
 def test_the_record_keeps_the_state_that_the_absent_organization_has():
     proposal = propose_without("besu", "gamma", ("organizations.2.besu.members", 2), LABELS)
     stored = of_data(to_data(proposal.new_record), proposal.network)

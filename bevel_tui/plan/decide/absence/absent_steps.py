@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Set
 from dataclasses import replace
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.records.steps import AddressStep, CheckStep, HandoffStep, ReleaseStep, Step
+from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, HandoffStep, ReleaseStep, Step, StepNeed
 
 
 def find_home(step: Step) -> str:
@@ -54,12 +54,13 @@ def unschedule_absent_steps(proposal: Proposal) -> tuple[Step, ...]:
     former_ids = {step.id for step in proposal.former_steps}
     absent = [step for step in steps if is_absent_step(proposal, step)]
     away_ids = {step.id for step in absent if find_home(step) in proposal.absent_clusters}
+    away_hosts = {host for step in steps if isinstance(step, DnsStep) and step.id in away_ids for host in step.hosts}
     missing = {(step.organization, step.release) for step in select_releases(absent) if step.id not in former_ids}
     bypasses: dict[str, tuple[str, ...]] = {}
     scheduled = []
     for step in steps:
         needs = _bypass(step.needs, bypasses)
-        waits = tuple(wait for wait in step.waits if wait.step not in away_ids)
+        waits = _drop_absent_waits(step.waits, away_ids, away_hosts)
         changed = replace(step, needs=needs, waits=waits, managed=step.managed and step.id not in away_ids)
         if isinstance(changed, CheckStep):
             endpoints = tuple(one for one in changed.endpoints if (one.organization, one.release) not in missing)
@@ -68,6 +69,16 @@ def unschedule_absent_steps(proposal: Proposal) -> tuple[Step, ...]:
             bypasses[step.id] = needs
         scheduled.append(changed)
     return tuple(scheduled)
+
+
+def _drop_absent_waits(waits: Iterable[StepNeed], away_ids: Set[str], away_hosts: Set[str]) -> tuple[StepNeed, ...]:
+    """Remove the waits for absent steps and hostnames. A lost cluster's DNS records may be gone too."""
+    kept = []
+    for wait in waits:
+        names = tuple(name for name in wait.names if name not in away_hosts)
+        if wait.step not in away_ids and (names or not wait.names):
+            kept.append(replace(wait, names=names))
+    return tuple(kept)
 
 
 def _bypass(needs: Iterable[str], bypasses: Mapping[str, tuple[str, ...]]) -> tuple[str, ...]:
