@@ -121,7 +121,11 @@ def command(
                     print_renewal(renewal)
         return _describe_success(network, work, new_keys, is_complete=work == list(due))
 
-    for sentence in asyncio.run(renew()):
+    sentences = asyncio.run(renew())
+    unselected = [one.name for one in network.organizations if not one.managed]
+    if unselected and not new_keys and platform(network.platform.type).certificates() is not None:
+        sentences.append(f"This run did not check the certificates of {join_names(unselected)}.")
+    for sentence in sentences:
         if output == "text":
             printer.line(sentence)
 

@@ -20,6 +20,7 @@ from bevel_tui.plan.decide.absence.missing_nodes import (
     list_cut_off_names,
 )
 from bevel_tui.plan.observed.operators import find_own_names
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.text.enumerations import join_names
@@ -47,6 +48,18 @@ def require_all_clusters(network: Network, silent: Mapping[str, BevelError]) -> 
     for error in silent.values():
         message = f"The certificates of {names} were not checked or renewed. The others need no further renewal."
         raise BevelError(error.code, message, details=(error.message,), remedy=error.remedy)
+
+
+def require_present_users(network: Network, silent: Mapping[str, BevelError], names: Collection[str]) -> None:
+    """Raise BevelError if a name (``USER`` or ``ORGANIZATION/USER``) may mean a user in a silent cluster."""
+    renewal = platform(network.platform.type).renewal()
+    for one in network.organizations:
+        users = renewal.list_users(one) if renewal and one.managed and one.cluster in silent else ()
+        for user in users:
+            if user in names or f"{one.name}/{user}" in names:
+                error = silent[one.cluster]
+                message = f"Only the CA of {one.name} can replace the keys of {one.name}/{user}. Nothing was changed."
+                raise BevelError(error.code, message, details=(error.message,), remedy=error.remedy)
 
 
 async def approve_restarts(

@@ -29,6 +29,7 @@ from bevel_tui.operations.renewal.missing_organizations import (
     approve_restarts,
     list_unread,
     require_all_clusters,
+    require_present_users,
     select_present,
 )
 from bevel_tui.operations.renewal.node_replacements import replace_due_nodes, replace_pod
@@ -63,6 +64,7 @@ async def find_due_renewals(
     if not _has_certificates(network, wanted):
         return ()
     async with _connect_own_clusters(network, kubeconfig) as (clusters, silent):
+        require_present_users(network, silent, wanted.new_keys)
         operation = NetworkOperation(select_present(network, silent), clusters)
         reports = tuple((await operation.decide(partial(list_due_renewals, scope=wanted))).list_reports())
     if wanted.new_keys:
@@ -84,6 +86,7 @@ async def renew(
         return
     stop_signal = StopSignal(cancel)
     async with _connect_own_clusters(network, kubeconfig) as (clusters, silent):
+        require_present_users(network, silent, wanted.new_keys)
         operation = NetworkOperation(select_present(network, silent), clusters)
         async with operation.hold(partial(decide_renewal, scope=wanted), stop_signal) as proposal:
             restarting_ids = await _list_restarting_ids(proposal, clusters)
