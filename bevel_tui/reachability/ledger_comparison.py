@@ -112,16 +112,17 @@ def _report_voters(channel: ChannelHealth, code: str) -> CheckResult:
     """
     active, size = channel.count_voters()
     stopped = f"{size - (active or len(channel.voters))} of {size} orderers are not participating"
-    state = {
-        "ledger-no-quorum": f"is not accepting transactions: {stopped}, and more than half must be active",
-        "ledger-no-leader": "is not accepting transactions: its orderers have no leader",
-        "ledger-stopped-consenter": f"is working, but {stopped}",
+    name = f"channel {channel.name}"
+    summary = {
+        "ledger-no-quorum": f"{name} is not accepting transactions: {stopped}, and more than half must be active",
+        "ledger-no-leader": f"{name} is not accepting transactions: its orderers have no leader",
+        "ledger-stopped-consenter": f"{stopped} in {name}",
     }[code]
     evidence = (
         f"{voter.node}: leader {'yes' if voter.is_leader else 'no'}, {voter.active_voters} of {voter.voters} active"
         for voter in channel.voters
     )
-    return _report_at(channel.voters[0], code, f"channel {channel.name} {state}", evidence, _CONSENTERS)
+    return _report_at(channel.voters[0], code, summary, evidence, _CONSENTERS)
 
 
 def _report_at(node: LedgerMetrics, code: str, summary: str, evidence: Iterable[str], remedy: str) -> CheckResult:

@@ -9,9 +9,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 
 from bevel_tui.reachability.ledger_probes import PRIVATE_TRANSACTION, TRANSACTION
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.steps import Endpoint
 
 WORKS = "ledger-works"
+STOPPED_CONSENTER = "ledger-stopped-consenter"
 _NOT_EVERYWHERE = "ledger-not-everywhere"
 #: a platform's function that describes healthy results, as clauses of a sentence
 Words = Callable[[Iterable[CheckResult]], Iterable[str]]
@@ -33,17 +35,17 @@ CAUSES = (
     "ledger-refused-private",
     "ledger-lost-private",
     "ledger-behind",
-    "ledger-stopped-consenter",
+    STOPPED_CONSENTER,
 )
 
 
 def summarize_ledger_checks(
-    results: Iterable[CheckResult], cluster: str, network: str, common: Words
+    results: Iterable[CheckResult], cluster: str, network: str, common: Words, endpoints: Iterable[Endpoint] = ()
 ) -> CheckResult | None:
     """Summarize a network's ledger checks in one result, or return None if no node was queried.
 
     `cluster` is the cluster whose step reports the result. `common` is the platform's function for describing the state
-    that its nodes share.
+    that its nodes share. A problem at one of the `endpoints` is attributed to its node.
     """
     ledger = [result for result in results if result.category == "ledger" and result.id != WORKS]
     if all(result.status == "skipped" for result in ledger):
@@ -52,7 +54,7 @@ def summarize_ledger_checks(
     nodes = [result for result in ledger if result.id == "protocol"]
     problems = sorted(filter(_is_problem, ledger), key=_rank_cause)
     if problems:
-        return blank.model_copy(update=_describe_problems(problems, nodes)).with_advice(problems[0].advice)
+        return blank.model_copy(update=_describe_problems(problems, nodes, endpoints)).with_advice(problems[0].advice)
     proofs = [*_list_transactions(ledger, "ok"), *common(ledger)]
     return blank.model_copy(update=_describe_successes(proofs, _list_transactions(ledger, "skipped"), nodes))
 
@@ -65,15 +67,24 @@ def _list_transactions(results: Iterable[CheckResult], status: str) -> list[str]
     return [one.summary for one in results if one.id in (TRANSACTION, PRIVATE_TRANSACTION) and one.status == status]
 
 
-def _describe_problems(problems: Sequence[CheckResult], nodes: Sequence[CheckResult]) -> dict[str, object]:
+def _name_node(target: str, endpoints: Iterable[Endpoint]) -> str:
+    matching = (one for one in endpoints if (one.host, one.port) == split_target(target))
+    return next((f"{one.organization}/{one.release}" for one in matching), target)
+
+
+def _describe_problems(
+    problems: Sequence[CheckResult], nodes: Sequence[CheckResult], endpoints: Iterable[Endpoint]
+) -> dict[str, object]:
     first = problems[0]
-    cause = f"{first.target}: {first.summary}"
+    cause = f"{_name_node(first.target, endpoints)}: {first.summary}"
     unresponsive = sorted(node.target for node in nodes if node.status != "ok" and node.target.startswith("http"))
     if first.code == "ledger-halted" and unresponsive:
         more = f" and {len(unresponsive) - 3} more" if len(unresponsive) > 3 else ""
         verb = "is" if len(unresponsive) == 1 else "are"
         cause = f"no blocks are being created, and {', '.join(unresponsive[:3])}{more} {verb} not responding"
     summary = f"a check failed: {cause}" if first.status == "failed" else f"a check has a warning: {cause}"
+    if (first.code, first.status) == (STOPPED_CONSENTER, "warning"):  # the target is only the node that reports it
+        summary = first.summary
     return {
         "status": first.status,
         "summary": summary,

@@ -57,6 +57,8 @@ STANDING_EFFECTS = frozenset(
 )
 #: `Notice.code`: the preset omits a setting, and the network keeps the value of an earlier preset
 SETTING_KEPT = "setting-kept"
+#: `Effect.code`: an absent organization has yet to receive some changes
+CHANGES_PENDING = "changes-pending"
 #: `Notice.code`: a removal affected only some of the network's organizations
 OTHERS_STAY = "others-stay"
 

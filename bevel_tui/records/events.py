@@ -129,7 +129,8 @@ class StepFinished(Event):
     """The step has finished. `unchanged` means that no changes were needed.
 
     `duration` is in seconds. `code` is an error code ([Exit codes](exit-codes.md)). If a removal skipped the release
-    because another tool such as Flux manages it, `kept_by` is the name of that tool.
+    because another tool such as Flux manages it, `kept_by` is the name of that tool. A step that was
+    skipped because its cluster takes no part in the run has the code `cluster-absent`.
     """
 
     type: Literal["step-finished"] = "step-finished"
@@ -319,6 +320,8 @@ class Notice(Event):
     result: str | None = None
 
 
+#: `Notice.code`, and `StepFinished.code` of a skipped step: a cluster takes no part in the deployment
+CLUSTER_ABSENT = "cluster-absent"
 #: `Notice.code`: a removal retained the volumes, keys and genesis
 DATA_KEPT = "data-kept"
 #: `Notice.code`: the notice lists what a removal is about to delete in one cluster

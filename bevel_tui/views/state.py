@@ -111,6 +111,10 @@ class RunView:
         """Return whether the user has to create a domain's records manually."""
         return domain.mode == "manual" and domain.cluster not in self.simulated
 
+    def list_absent_clusters(self) -> list[str]:
+        """Return the operator's clusters that take no part in the run."""
+        return [str(notice.cluster) for notice in self.notices if notice.code == events.CLUSTER_ABSENT]
+
     def count_kept_releases(self) -> int:
         """Return the number of releases that a removal skipped because other tools manage them."""
         return sum(step.kind == "release" and step.kept_by is not None for step in self.steps.values())

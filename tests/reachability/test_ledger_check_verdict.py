@@ -7,6 +7,7 @@ from typing import Any
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.reachability.ledger_summary import summarize_ledger_checks
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.steps import Endpoint
 
 
 def result(check: str, status: Any = "ok", code: str | None = None, **more: Any) -> CheckResult:
@@ -19,6 +20,13 @@ def line(*results: CheckResult) -> tuple[str, str]:
     found = summarize_ledger_checks(results, "east", "trade", lambda results: ())
     assert found is not None
     return found.status, found.summary
+
+
+def test_a_problem_is_attributed_to_its_node() -> None:
+    endpoint = Endpoint("ops", "east", "maker", "peer0", "ops.test", 80, "http", "tcp", "peer0.maker:9443")
+    behind = result("ledger-channels", "warning", "ledger-behind").model_copy(update={"target": "http://ops.test"})
+    found = summarize_ledger_checks([behind], "east", "trade", lambda results: (), [endpoint])
+    assert found is not None and found.summary == "a check has a warning: maker/peer0: says ledger-behind"
 
 
 def test_the_cause_that_explains_most_is_named() -> None:

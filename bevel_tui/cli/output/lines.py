@@ -190,6 +190,8 @@ class LineRenderer(Renderer):
             took = "" if event.outcome == "unchanged" else f" in {duration(event.duration)}"
             self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{took}")
             return
+        if event.code == events.CLUSTER_ABSENT:  # a notice says so once for all of these steps
+            return
         reason = f": {event.reason}" if event.reason else ""
         after = f" after {duration(event.duration)}" if event.outcome in ("failed", "timed-out") else ""
         self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{after}{reason}")

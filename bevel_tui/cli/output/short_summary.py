@@ -166,20 +166,27 @@ def _describe_changed_steps(view: RunView) -> str:
 
 
 def _list_check_warnings(view: RunView) -> list[str]:
-    """Return one entry per kind of warning, with the code that `bevel-tui help CODE` explains."""
+    """Return one entry per kind of warning, with the code that `bevel-tui help CODE` explains.
+
+    The Ledger line has its own section, so the warnings that it states are omitted.
+    """
+    line = ledger(view.checks)
+    stated_codes = {check.code for check in view.checks if line and check.code and check.summary in line.summary}
     checks = {
         check.code or check.id: (
             f"{name_target(check.target, view.endpoints)}: {check.summary} [{check.code or check.id}]"
         )
         for check in reversed(view.checks)
-        if check.status == "warning"
+        if check.status == "warning" and check.code not in stated_codes
     }
     return list(reversed(checks.values()))
 
 
 def _list_addresses(view: RunView) -> list[str]:
     order = {name: number for number, name in enumerate(view.clusters)}
-    lines = list_main_addresses(sorted(view.endpoints, key=lambda endpoint: order.get(endpoint.cluster, len(order))))
+    absent = view.list_absent_clusters()
+    present = [endpoint for endpoint in view.endpoints if endpoint.cluster not in absent]
+    lines = list_main_addresses(sorted(present, key=lambda endpoint: order.get(endpoint.cluster, len(order))))
     if lines and any(step.kind == "cluster" for step in view.steps.values()):
         lines.insert(0, "these names resolve only inside the clusters; `contract` uses local ports")
     return lines

@@ -31,7 +31,6 @@ from bevel_tui.plan.change_list.preset_rows import list_secret_values
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.corrections import AvailableCorrection
 from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.decide.absence.missed_changes import CHANGES_PENDING
 from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.consent import describe_shown
 from bevel_tui.plan.decide.decide import decide
@@ -53,7 +52,16 @@ from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.versions.version_facts import list_version_notes
 from bevel_tui.records.change_rows import ChangeRow
-from bevel_tui.records.effects import GENESIS, SETTING_KEPT, STANDING_EFFECTS, Effect, Fact, ShownEffects, make_effect
+from bevel_tui.records.effects import (
+    CHANGES_PENDING,
+    GENESIS,
+    SETTING_KEPT,
+    STANDING_EFFECTS,
+    Effect,
+    Fact,
+    ShownEffects,
+    make_effect,
+)
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.masking import harmless_values
 from bevel_tui.records.objects import JsonView

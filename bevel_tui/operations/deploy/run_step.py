@@ -23,7 +23,7 @@ from bevel_tui.plan.decide.absence.absent_steps import find_home
 from bevel_tui.plan.ownership import list_required_clusters
 from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import Notice
+from bevel_tui.records.events import CLUSTER_ABSENT, Notice
 from bevel_tui.records.remedy import StepDataError
 from bevel_tui.records.steps import ReleaseStep, Step
 
@@ -61,7 +61,7 @@ async def run_step(ctx: RunContext, step: Step, hold: TaskHold, budget: float | 
     ):
         is_pending = any(step.id in step_ids for step_ids in ctx.proposal.pending.values())
         note = f"cluster {find_home(step)} takes no part in this run"
-        return Result("skipped", f"pending: {note}" if is_pending else note, is_foreign=True)
+        return Result("skipped", f"pending: {note}" if is_pending else note, is_foreign=True, code=CLUSTER_ABSENT)
     if not step.managed and step.id not in ctx.handoffs.awaited_steps:
         return Result("skipped", "run by another operator", is_foreign=True)
     started = asyncio.get_running_loop().time()

@@ -118,6 +118,8 @@ class Platform(PlatformNaming):
     """Return the notes about losing a cluster that `list_notes` may include. The wizard's review has its own."""
     list_notes: Callable[[Network], Sequence[str]] = lambda network: ()
     """Returns the plan notes for a resolved network."""
+    describe_releases: Callable[[Network, Organization], Mapping[str, str]] = lambda network, organization: {}
+    """Returns what an organization's releases deliver, by release name, where users would not recognize the name."""
     identify_outcome: Callable[[str, Mapping[str, Any]], str] = lambda chart, values: ""
     """Identifies what a release with this chart and these values achieves, if another operator has to confirm each change
     of that anew. Returns "" if one confirmation lasts."""

@@ -50,6 +50,16 @@ def _list_notes(network: Network) -> Sequence[str]:
     return list_plan_notes(network)
 
 
+def _describe_releases(network: Network, organization: Organization) -> Mapping[str, str]:
+    from bevel_tui.platforms.fabric.names import chaincodes, releases_by_role
+
+    versions = {chaincode.name: chaincode.version for chaincode in chaincodes(network)}
+    return {
+        release.name: f"version {versions[str(release.chaincode)]} of chaincode {release.chaincode}"
+        for release in releases_by_role(network, organization).get("chaincode", ())
+    }
+
+
 def _identify_outcome(chart: str, values: Mapping[str, Any]) -> str:
     from bevel_tui.platforms.fabric.steps.chaincode_corrections import identify_outcome
 
@@ -120,6 +130,7 @@ PLATFORM = Platform(
     list_lost_majorities=_list_lost_majorities,
     refuse_expired_partners=_refuse_expired_partners,
     list_notes=_list_notes,
+    describe_releases=_describe_releases,
     identify_outcome=_identify_outcome,
     keep_positions=_keep_positions,
     list_services=_list_services,

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from datetime import tzinfo
 
-from bevel_tui.records.effects import OTHERS_STAY
+from bevel_tui.records.effects import CHANGES_PENDING, OTHERS_STAY
 from bevel_tui.records.errors import Code
-from bevel_tui.records.events import DATA_KEPT, NOTHING_INSTALLED, RunFinished
+from bevel_tui.records.events import CLUSTER_ABSENT, DATA_KEPT, NOTHING_INSTALLED, RunFinished
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.deployment.run_topics import describe_work
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
 from bevel_tui.views.state import RunView
@@ -84,6 +85,8 @@ def _describe_outcome(view: RunView, finished: RunFinished, done: str) -> str:
             return "was already stopped" if DATA_KEPT in codes else "is not deployed, so nothing was changed"
         if view.command == "destroy" and not view.keeps_data:
             return f"was removed (took {took})"
+        if CLUSTER_ABSENT in codes or CHANGES_PENDING in codes:
+            return f"is {done}, but {_describe_omissions(view)} (took {took})"
         is_reachable = view.command == "deploy" and any(c.status == "ok" and c.id == "protocol" for c in view.checks)
         return f"is {done}{' and reachable' if is_reachable else ''} (took {took})"
     if finished.outcome == "unreachable":
@@ -96,6 +99,15 @@ def _describe_outcome(view: RunView, finished: RunFinished, done: str) -> str:
         return f"was not fully updated, but it is still deployed: {reason}"
     had_nodes = any(step.is_node and (step.existed or step.state in DONE) for step in view.steps.values())
     return f"is not {'fully ' if had_nodes else ''}{done}: {reason}"
+
+
+def _describe_omissions(view: RunView) -> str:
+    absent = view.list_absent_clusters()
+    if not absent:
+        return "some changes are pending"
+    skipped = f"cluster {absent[0]} was skipped" if len(absent) == 1 else f"clusters {join_names(absent)} were skipped"
+    has_pending = any(notice.code == CHANGES_PENDING for notice in view.notices)
+    return f"{skipped} and changes are pending" if has_pending else skipped
 
 
 def count_steps(steps: Iterable[StepView], *, has_ended: bool = False) -> list[Span]:

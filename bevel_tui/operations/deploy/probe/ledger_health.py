@@ -37,6 +37,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.snapshot import Access, ClusterSnapshot, NetworkFacts, ProcessQueryResult, ReleaseState, Snapshot
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_all, gather_or_stop
 
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
@@ -85,8 +86,18 @@ async def check_ledger_health(
     for result in list_revised_checks(snapshot):
         revise(result)
     (line,) = list_ledger_lines(await _add_contract_responses(snapshot, clusters, retry))
+    line = _name_silent_clusters(line, proposal)
     is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
     return line.model_copy(update={"status": "warning"}) if awaits_others and is_new_failure else line
+
+
+def _name_silent_clusters(line: CheckResult, proposal: Proposal) -> CheckResult:
+    """Add the clusters that don't respond to a line that reports a problem, because the snapshot omits them."""
+    silent = sorted(proposal.command.silent)
+    if not silent or line.status not in _SEVERITY:
+        return line
+    subject = f"cluster {silent[0]} is" if len(silent) == 1 else f"clusters {join_names(silent)} are"
+    return line.model_copy(update={"summary": f"{line.summary}; {subject} not responding"})
 
 
 def _has_missing_operator(proposal: Proposal, health: Health) -> bool:

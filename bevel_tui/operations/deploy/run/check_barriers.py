@@ -93,7 +93,8 @@ class CheckRounds:
         """Return the ledger summary, or None if `cluster` is not the first cluster or no node was queried."""
         if not self.first(cluster):
             return None
-        return summarize_ledger_checks(self._ledger.values(), cluster, network, self._common)
+        endpoints = [endpoint for own in self.endpoints.values() for endpoint in own]
+        return summarize_ledger_checks(self._ledger.values(), cluster, network, self._common, endpoints)
 
     def forget(self, cluster: str) -> None:
         """Discard a cluster's results before its checks are rerun."""

@@ -383,7 +383,7 @@ class Run:
                 duration=duration_of(result),
                 reason=result.reason,
                 remedy=problem.remedy or None,
-                code=problem.code or None,
+                code=problem.code or result.code,
                 kept_by=result.kept_by,
             )
         )

@@ -60,6 +60,7 @@ class Result:
     - `blocked_by`: the task whose failure caused this one to be skipped
     - `is_foreign`: whether this task, or one that it depends on, is run by another operator
     - `kept_by`: the tool that manages the objects that a removal left in place
+    - `code`: why the task was skipped, if views depend on that
     """
 
     outcome: Outcome
@@ -71,6 +72,7 @@ class Result:
     blocked_by: str | None = None
     is_foreign: bool = False
     kept_by: str | None = None
+    code: str | None = None
 
     @classmethod
     def failed(cls, cause: str, remedy: str = "", *, code: str = "") -> Result:

@@ -10,16 +10,14 @@ from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import replace
 from typing import cast
 
+from bevel_tui.network.pending_names import name_pending_steps
 from bevel_tui.network.permanent_facts import Facts
 from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step, list_changed_steps
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
-from bevel_tui.records.effects import Effect, make_effect
+from bevel_tui.records.effects import CHANGES_PENDING, Effect, make_effect
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
-from bevel_tui.records.text.pending_steps import name_pending_steps
-
-#: the `Effect.code` for changes that an absent organization has yet to receive
-CHANGES_PENDING = "changes-pending"
+from bevel_tui.records.text.enumerations import join_names
 
 
 def find_last_states(proposal: Proposal, recorded_state: Facts) -> dict[str, Facts]:
@@ -87,5 +85,6 @@ def record_pending_steps(proposal: Proposal, removals: Sequence[Step]) -> Propos
 def _describe_pending(proposal: Proposal, name: str, step_ids: Sequence[str]) -> Effect:
     cluster = next(one.cluster for one in proposal.network.organizations if one.name == name)
     when = f"when cluster {cluster} is back" if cluster in proposal.command.away else "without --as"
-    sentence = f"pending for {name}: {name_pending_steps(step_ids)}. To complete that, deploy again {when}"
+    changes = join_names(name_pending_steps(proposal.network, step_ids), most=3)
+    sentence = f"pending for {name}: {changes}. To complete that, deploy again {when}"
     return make_effect(CHANGES_PENDING, name, sentence, "warning")

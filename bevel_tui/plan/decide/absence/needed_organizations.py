@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.network.pending_names import name_pending_steps
 from bevel_tui.network.services import list_services
 from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.absence.absent_steps import (
@@ -28,9 +29,9 @@ from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.absence import make_need
 from bevel_tui.platforms.common.quorums import Service
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, Effect
+from bevel_tui.records.events import CLUSTER_ABSENT, Notice
 from bevel_tui.records.steps import DnsStep, HandoffStep, ReleaseStep, Step
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.pending_steps import name_pending_steps
 
 #: the keys of chart values that say where and with which tools a Job runs, but not what it does
 _JOB_SETTINGS = frozenset({"image", "images", "podPolicy", "placement", "version"})
@@ -61,7 +62,14 @@ def leave_out_absent(proposal: Proposal) -> Proposal:
         removals=replace(removals, early=_drop(removals.early, deferred), late=_drop(removals.late, deferred)),
         effects=(*proposal.effects, *needs),
         step_needs=_map_step_needs(proposal),
+        notices=(*proposal.notices, *_list_absence_notices(proposal)),
     )
+
+
+def _list_absence_notices(proposal: Proposal) -> Iterator[Notice]:
+    for name in sorted(proposal.absent_clusters):
+        reason = "it does not respond" if name in proposal.command.silent else "its organizations are not selected"
+        yield Notice(cluster=name, text=f"This run skips cluster {name}, because {reason}.", code=CLUSTER_ABSENT)
 
 
 def _drop(removals: Sequence[Step], deferred: Sequence[Step]) -> tuple[Step, ...]:
@@ -248,7 +256,12 @@ def require_useful_run(proposal: Proposal) -> Proposal:
         is_silent = any(one.name == name and one.cluster in command.silent for one in proposal.network.organizations)
         is_recorded = step_ids == facts.pending.get(name, ())
         if step_ids and (not is_recorded or (is_silent and command.scope == "execution")):
-            needs.append(make_need(name, f"only it has changes to make: {name_pending_steps(step_ids)}"))
+            needs.append(
+                make_need(
+                    name,
+                    f"only it has changes to make: {join_names(name_pending_steps(proposal.network, step_ids), most=3)}",
+                )
+            )
         elif is_silent and not proposal.pending:
             needs.append(make_need(name, "the other organizations have nothing to change"))
     return proposal.evaluate(needs)

@@ -1,6 +1,7 @@
 """Edit and deploy a running network while one of its simulated clusters is away."""
 
 import asyncio
+import io
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -8,6 +9,9 @@ from pathlib import Path
 import yaml
 
 from bevel_tui import api
+from bevel_tui.cli.output import short_summary
+from bevel_tui.cli.output.lines import LineRenderer
+from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.plan_diff import preview_deployment
@@ -55,6 +59,17 @@ async def refuse(deployed, wanted, *selected, **options):
     assert events[-1].exit_code != 0
     assert not [event for event in events if event.type == "step-started"], events[-1].error
     return events[-1]
+
+
+def render(events):
+    """Return the log and the summary that the command line prints for a successful deployment."""
+    log, summary = io.StringIO(), io.StringIO()
+    renderer = LineRenderer(log, is_brief=True)
+    for event in events:
+        renderer.handle(event)
+    assert events[-1].exit_code == 0, (events[-1].error, events[-1].remedy)
+    short_summary.write(TextStream(summary), renderer.view, events[-1])
+    return log.getvalue(), summary.getvalue()
 
 
 async def preview(deployed, wanted):

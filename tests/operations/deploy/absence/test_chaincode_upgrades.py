@@ -5,7 +5,7 @@ import pytest
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.absence.outages import TRADE, complete, edit, outage, refuse
+from tests.operations.deploy.absence.outages import TRADE, complete, deploy, edit, outage, refuse, render
 
 CODE = "platform.chaincodes.0"
 PRICES = [{"name": "prices", "organizations": ["maker", "carrier"]}]
@@ -26,7 +26,12 @@ async def test_an_organization_catches_up_with_several_upgrades(deployed):
     second = edit(deployed.network, (f"{CODE}.version", "2"))
     third = edit(second, (f"{CODE}.collections", PRICES))
     async with outage(deployed, "north"):
-        await complete(deployed, second)
+        log, summary = render(await deploy(deployed, second))
+        assert log.count("cluster north") == 3  # the notice, the pending changes and the Ledger line
+        assert "is deployed, but cluster north was skipped and changes are pending" in summary
+        assert "pending for bank: version 2 of chaincode assets." in summary
+        assert "1 of 3 orderers are not participating in channel orders; cluster north is not responding" in summary
+        assert summary.count("not participating") == 1 and "bank-net" not in summary
         await complete(deployed, third)
         assert read_definition(deployed) == ("2", 3, 2, 2)
     changed, pending = await complete(deployed, third)

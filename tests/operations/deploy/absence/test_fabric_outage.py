@@ -37,6 +37,11 @@ async def test_an_absent_organization_gets_its_users_and_peers_when_it_returns(d
     wanted = edit(deployed.network, *users, ("organizations.2.fabric.peers", 2))
     async with outage(deployed, "north"):
         changed, pending = await complete(deployed, wanted)
+        with pytest.raises(BevelError) as raised:  # bank has a clerk too, so carrier's keys must stay
+            await api.due_renewals(wanted, 0, new_keys=["clerk"], kubeconfig=deployed.options.kubeconfig)
+        assert raised.value.exit_code == 3
+        snapshot = await api.snapshot([wanted], kubeconfig=deployed.options.kubeconfig)
+        assert "CHANGES-PENDING" in [finding.code for finding in diagnose(snapshot).roots]
     assert (changed, len(pending)) == ({"west/carrier-net/peer0"}, 1)
     snapshot = await api.snapshot([wanted], kubeconfig=deployed.options.kubeconfig, probe=True)
     assert [finding.code for finding in diagnose(snapshot).findings] == ["CHANGES-PENDING"]
