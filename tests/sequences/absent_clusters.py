@@ -27,6 +27,8 @@ STATES: dict[str, Steps] = {
 #: the prefix of an operation that is judged by `COMPLETES`
 CHECKED = "checked:"
 COMPLETES = "a run either completes or changes nothing"
+#: With exit code 5, every change was made, and the final checks report the cluster that is cut off.
+_COMPLETED = (0, 5)
 
 _OWN_COMMANDS = ("deploy-as-present", "add-node-to-present", "forget-last-cluster", "export-network-yaml")
 #: by platform, the edits that are tried. Those of an organization concern the absent one
@@ -112,7 +114,7 @@ def _check_completion(perform: Operation) -> Operation:
         is_applied = await perform(operator, chance)
         results = operator.shell.log[first_result:]
         changed = sorted({name for name, _ in _read_contents(operator).items() ^ before.items()})
-        if results and results[0].code and changed:
+        if results and results[0].code not in _COMPLETED and changed:
             raise ViolationError(COMPLETES, f"{', '.join(changed[:4])} changed\n{results[0]}")
         return is_applied
 

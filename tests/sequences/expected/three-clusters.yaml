@@ -1,0 +1,144 @@
+besu:cluster-away:
+  deploy-file: exit 3
+  deploy-as-first: exit 0
+  deploy-as-last: exit 3
+  close: exit 3
+  close-as-last: exit 3
+  stop: exit 3
+  stop-as-first: exit 0
+  stop-as-last: exit 3
+  purge: exit 3
+  purge-as-first: exit 0
+  purge-as-last: exit 3
+  renew-all: exit 3
+  renew-as-last: exit 3
+  copy-volumes: exit 3
+  copy-volumes-as-last: exit 3
+  restart-pod: exit 0
+  rerun-job: exit 0
+  retry-release: exit 3
+  rollback: not applicable
+  put-back: not applicable
+  force-rollback: not applicable
+  revert-preset: not applicable
+  drop-organization: exit 3
+  purge-namesake: exit 3
+  restore-oldest: exit 3
+  deploy-contract: exit 0 0
+  exchange-bundle: exit 0 3
+  deploy-as-present: exit 0
+  add-node-to-present: exit 0
+  forget-last-cluster: exit 0 0
+  set:pods.labels: exit 2
+  set:platform.block_period: exit 3
+  set:platform.node_allowlist: exit 3
+  set:organization.besu.members: exit 3
+  export-network-yaml: exit 0
+besu:cluster-cut-off:
+  deploy-file: exit 5
+  deploy-as-first: exit 0
+  deploy-as-last: exit 5
+  close: exit 5
+  close-as-last: exit 5
+  stop: exit 0
+  stop-as-first: exit 0
+  stop-as-last: exit 0
+  purge: exit 0
+  purge-as-first: exit 0
+  purge-as-last: exit 0
+  renew-all: exit 0
+  renew-as-last: exit 0
+  copy-volumes: exit 1
+  copy-volumes-as-last: exit 0
+  restart-pod: exit 0
+  rerun-job: exit 0
+  retry-release: exit 5
+  rollback: not applicable
+  put-back: not applicable
+  force-rollback: not applicable
+  revert-preset: not applicable
+  drop-organization: exit 2
+  purge-namesake: exit 2
+  restore-oldest: exit 0
+  deploy-contract: exit 0 0
+  exchange-bundle: exit 0 0
+  deploy-as-present: exit 0
+  forget-last-cluster: exit 0 0
+  export-network-yaml: exit 0
+  set:pods.labels: exit 2
+  set:platform.block_period: exit 2
+  set:platform.node_allowlist: exit 2
+  set:organization.besu.members: exit 2
+  add-node-to-present: exit 5
+fabric:cluster-away:
+  deploy-file: exit 3
+  deploy-as-first: exit 0
+  deploy-as-last: exit 3
+  close: exit 3
+  close-as-last: exit 3
+  stop: exit 3
+  stop-as-first: exit 0
+  stop-as-last: exit 3
+  purge: exit 3
+  purge-as-first: exit 0
+  purge-as-last: exit 3
+  renew-all: exit 2
+  renew-as-last: exit 3
+  copy-volumes: exit 3
+  copy-volumes-as-last: exit 3
+  restart-pod: exit 0
+  rerun-job: exit 0
+  retry-release: exit 3
+  rollback: not applicable
+  put-back: not applicable
+  force-rollback: not applicable
+  revert-preset: not applicable
+  drop-organization: exit 3
+  purge-namesake: exit 3
+  restore-oldest: exit 3
+  deploy-contract: not applicable
+  exchange-bundle: exit 0 3
+  deploy-as-present: exit 0
+  add-node-to-present: exit 0
+  forget-last-cluster: exit 0 0
+  export-network-yaml: exit 0
+  set:pods.labels: exit 2
+  set:channel.batch.timeout: exit 0
+  set:platform.chaincodes: exit 0
+  set:organization.fabric.users: exit 3
+fabric:cluster-cut-off:
+  deploy-file: exit 5
+  deploy-as-first: exit 0
+  deploy-as-last: exit 5
+  close: exit 5
+  close-as-last: exit 5
+  renew-all: exit 2
+  renew-as-last: exit 2
+  copy-volumes: exit 1
+  copy-volumes-as-last: exit 0
+  drop-organization: exit 2
+  deploy-contract: not applicable
+  deploy-as-present: exit 0
+  add-node-to-present: exit 0
+  forget-last-cluster: exit 0 0
+  set:pods.labels: exit 2
+  set:channel.batch.timeout: exit 0
+  set:platform.chaincodes: exit 2
+  set:organization.fabric.users: exit 0
+  stop: exit 0
+  stop-as-first: exit 0
+  stop-as-last: exit 0
+  purge: exit 0
+  purge-as-first: exit 0
+  purge-as-last: exit 0
+  restart-pod: exit 0
+  rerun-job: exit 0
+  retry-release: exit 5
+  rollback: not applicable
+  put-back: not applicable
+  force-rollback: not applicable
+  revert-preset: not applicable
+  purge-namesake: exit 2
+  restore-oldest: exit 0
+  exchange-bundle: exit 0 0
+  export-network-yaml: exit 0

@@ -1,0 +1,41 @@
+"""Every command on the wizard's three clusters, while one of them is away or cut off.
+
+`expected/three-clusters.yaml` holds each cell's exit codes. Record it like the other tables (see `cells`).
+"""
+
+import os
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.sequences.absent_clusters import CHECKED, STATES, list_commands
+from tests.sequences.decisions import NOT_APPLICABLE
+from tests.sequences.player import check_sequence
+
+pytestmark = pytest.mark.sandbox
+
+EXPECTED = Path(__file__).with_name("expected") / "three-clusters.yaml"
+#: the cells that every CI run executes
+SAMPLE = ("fabric:cluster-away:stop", "fabric:cluster-away:forget-last-cluster")
+CELLS = [
+    f"{platform}:{state}:{command}"
+    for platform in ("besu", "fabric")
+    for state in STATES
+    for command in list_commands(platform)
+]
+
+
+@pytest.mark.parametrize(
+    "cell", [pytest.param(cell, marks=() if cell in SAMPLE else pytest.mark.repeated) for cell in CELLS]
+)
+def test_run_completes_or_changes_nothing(states, cell):
+    platform, state, command = cell.split(":", 2)
+    *_, played = check_sequence(states, platform, 3, (*STATES[state], CHECKED + command))
+    outcome = f"exit {' '.join(map(str, played.exit_codes))}" if played.exit_codes else NOT_APPLICABLE
+    expected = yaml.safe_load(EXPECTED.read_text())
+    row = expected.setdefault(f"{platform}:{state}", {})
+    if os.environ.get("BEVEL_TUI_RECORD"):
+        row[command] = outcome
+        EXPECTED.write_text(yaml.safe_dump(expected, sort_keys=False))
+    assert outcome == row.get(command), str(played)
