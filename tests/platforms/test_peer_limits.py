@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.network import rules
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_missing_corrections, list_revisions, revert_missing_corrections
 from bevel_tui.plan.step_queries import select_releases
@@ -50,9 +49,20 @@ def test_limit_in_the_preset_is_never_reverted():
     assert read_limit(revert_missing_corrections(step, {})) == 100
 
 
-@pytest.mark.parametrize(("members", "is_reported"), [(31, False), (32, True)])
-def test_large_goquorum_network_gets_a_warning(members, is_reported):
-    network = quorum(
-        organizations=[{"name": "north", "cluster": "east", "quorum": {"validators": 4, "members": members}}]
+def plan_goquorum_validator(members):
+    organizations = [{"name": "north", "cluster": "east", "quorum": {"validators": 4, "members": members}}]
+    return next(
+        step
+        for step in select_releases(build(quorum(organizations=organizations)).steps)
+        if step.release == "validator-0"
     )
-    assert ("peers-many" in [problem.code for problem in rules.problems(network)]) == is_reported
+
+
+def test_growth_offers_goquorum_the_next_limit_without_changing_a_running_node():
+    installed = plan_goquorum_validator(17)
+    stored = list_revisions(installed)
+    grown = plan_goquorum_validator(18)
+    assert grown.values["node"]["quorum"]["maxPeers"] == 250
+    reverted = revert_missing_corrections(grown, stored)
+    assert (reverted.values, reverted.patches) == (installed.values, installed.patches)
+    assert [correction.name for correction in list_missing_corrections(grown, stored)] == ["quorum-max-peers-250"]

@@ -32,6 +32,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = charts("quorum", container=r"quorum-node
 WS_UPGRADE = "quorum-ws-upgrade"
 PTM_URL = "quorum-ptm-url"
 DATA_VOLUME = "quorum-data-volume"
+MAX_PEERS = "quorum-max-peers"
 GENESIS_FUNCTION = "quorum-genesis-function"
 PRESERVE_GENESIS = "quorum-kept-genesis"
 #: what the genesis Job prints when it has nothing to do
@@ -137,6 +138,7 @@ def _make_node_stateful_set(chart: Chart, name: str) -> MutableObject:
         f"geth --datadir data --networkid {chart.text('node.quorum.networkId', '10')}"
         f" --istanbul.blockperiod {chart.text('node.quorum.miner.blockPeriod', '5')}",
         f"--http.api {chart.text('node.quorum.rpc.api', _APIS)} --ws.api {chart.text('node.quorum.ws.api', _APIS)}",
+        *([f"--maxpeers {chart.text('node.quorum.maxPeers')}"] if MAX_PEERS in chart.step.patches else []),
         *([] if LOCKED_ACCOUNT in chart.step.patches else ["--unlock ${ADDRESS} --allow-insecure-unlock"]),
     ]
     if chart.on("tessera.enabled") and PTM_URL in chart.step.patches:

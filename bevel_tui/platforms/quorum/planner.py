@@ -18,6 +18,7 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import QUORUM_PUBLIC_APIS
 from bevel_tui.platforms.quorum import expected_objects
 from bevel_tui.platforms.quorum.expected_objects import BEHAVIOURS, GENESIS_FUNCTION, keys_name
 from bevel_tui.platforms.quorum.patches.table import GENESIS_ROWS, NODE_ROWS
+from bevel_tui.platforms.quorum.peer_limit import raise_peer_limit
 from bevel_tui.records.network import Organization
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import Produced, ReleaseStep, Step
@@ -92,6 +93,10 @@ class _QuorumPlanner(EthereumPlanner):
         if self.holds_tls(organization, release):
             values["tls"] = {"enabled": True, "nameOverride": TLS_NAME}
         return values
+
+    def node(self, organization: Organization, release: NamedRelease, needs: tuple[str, ...]) -> ReleaseStep:
+        """Return a node's step. Its earlier forms keep the limit that they were installed with."""
+        return raise_peer_limit(self.network, super().node(organization, release, needs))
 
     def earlier_genesis_patches(self) -> tuple[tuple[str, ...], ...]:
         return ((),) if self.network.vault is not None else ((GENESIS_FUNCTION,), ())

@@ -12,8 +12,6 @@ from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 #: members are numbered from 0, and `member-x-1` is a substring of `member-x-10`
 MAX_TESSERA_MEMBERS = 10
-#: geth reserves a third of its 50 peers for outgoing connections, and the chart has no value for ``--maxpeers``
-MAX_INCOMING_PEERS = 34
 
 
 def check_consensus(network: Network) -> Iterator[PresetProblem]:
@@ -52,19 +50,6 @@ def check_tessera_members(network: Network) -> Iterator[PresetProblem]:
             )
 
 
-def check_size(network: Network) -> Iterator[PresetProblem]:
-    """Warn if the founder's nodes, which all other nodes dial, may have no room for some of them."""
-    roles = [names.ethereum_roles(network, organization) for organization in network.organizations]
-    count = sum(role.validators + role.members for role in roles)
-    if count - 1 > MAX_INCOMING_PEERS:
-        yield warning(
-            "peers-many",
-            ("organizations",),
-            f"a GoQuorum node accepts connections from {MAX_INCOMING_PEERS} peers, so in a network of {count} nodes, some "
-            "may find no peer; Bevel's chart cannot raise this limit, so use Besu for a network of this size",
-        )
-
-
 def check_version(network: Network) -> Iterator[PresetProblem]:
     """Warn about the `latest` tag, with which the nodes of a network can end up running different versions."""
     if read_settings(network).version == "latest":
@@ -91,4 +76,4 @@ def check_vault_leftovers(network: Network) -> Iterator[PresetProblem]:
         )
 
 
-RULES = (*rules.RULES, check_consensus, check_tessera_members, check_size, check_version, check_vault_leftovers)
+RULES = (*rules.RULES, check_consensus, check_tessera_members, check_version, check_vault_leftovers)

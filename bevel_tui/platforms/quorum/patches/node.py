@@ -5,6 +5,7 @@ from __future__ import annotations
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.quorum.expected_objects import (
     DATA_VOLUME,
+    MAX_PEERS,
     PTM_URL,
     WS_UPGRADE,
 )
@@ -75,6 +76,13 @@ def data_volume(tree: Tree) -> Tree:
         r"\1- name: data\n\2mountPath: /{{ .Release.Name }}/data\n\g<0>",
         what="a mount of static-nodes",
     )
+
+
+@define_patch(MAX_PEERS, "quorum-node")
+def set_max_peers(tree: Tree) -> Tree:
+    """Pass ``node.quorum.maxPeers`` to geth. [quorum-node/templates/node-statefulset.yaml]"""
+    option = r"\1--maxpeers {{ .Values.node.quorum.maxPeers }} \\\n\g<0>"
+    return replace_in_templates(tree, r"^( *)--syncmode ", option, what="--syncmode")
 
 
 @define_patch(rpc_interfaces.LOCKED_ACCOUNT, "quorum-node")
