@@ -126,6 +126,16 @@ def _plan_further_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
     ordering_shop = {**shop, "fabric": {"orderers": 1, "peers": 2, "cli": True}}
     founded, grown = (fabric(organizations=[organization, one], clusters=CLUSTERS[:1]) for one in (shop, ordering_shop))
     yield "later ordering organization", list_releases(grown, RecordedState.of(founded).after(grown))
+    own_policy = {"name": "assets", "external": {"image": "a.test/a"}, "endorsement": "OR('northMSP.peer')"}
+    minority = {"chaincodes": [{**own_policy, "organizations": ["north"]}]}
+    network = fabric(platform=minority, organizations=[organization, shop], clusters=CLUSTERS[:1])
+    yield "approval without a package", list_releases(network)
+    yield (
+        "large quorum",
+        list_releases(
+            quorum(organizations=[{"name": "north", "cluster": "east", "quorum": {"validators": 4, "members": 20}}])
+        ),
+    )
     yield "longest names", list_releases(make_longest("2.5.4"))
     # a run adds this patch when it finds the StorageClass of another network
     validator = next(step for step in list_releases(besu(defaults=2024)) if step.chart == "besu-node")

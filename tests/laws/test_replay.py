@@ -18,6 +18,7 @@ from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network import rules
 from bevel_tui.network.change_rules import list_effects
+from bevel_tui.platforms.fabric.channel_policies import ENDORSERS
 from bevel_tui.records.effects import CONTRACT
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, serve
@@ -33,6 +34,8 @@ OUTSIDE = ("existing", "external_organizations", "external_nodes", "genesis", "m
 #: the sandbox has neither the services nor the secrets that other sections refer to
 SIMULATED = ("platform", "organizations")
 CODE = cases.CODE
+#: the channel outgrows this list as soon as two organizations have come
+RESTRICTION = ((f"{CODE}.organizations", ["supplychain", "carrier"]), (f"{CODE}.endorsement", cases.POLICY))
 
 
 def list_edits(ledger):
@@ -43,7 +46,7 @@ def list_edits(ledger):
     comings = [((f"organizations.{index}", {**member, "name": name}),) for index, name in ((2, "bank"), (3, "mill"))]
     goings = [((f"organizations.{index}", ...),) for index in (1, 2)]
     upgrades = [((f"{CODE}.version", str(number)), (f"{CODE}.sequence", number)) for number in (2, 3, 7)]
-    frequent = [*comings, *goings, *(upgrades if ledger == "fabric" else ())]
+    frequent = [*comings, *goings, *((*upgrades, RESTRICTION) if ledger == "fabric" else ())]
     return [edit for edit in (*edits, *own, *frequent * 10) if not any(word in repr(edit) for word in OUTSIDE)]
 
 
@@ -53,7 +56,9 @@ def is_accepted(recorded_state, document):
     if any(map(rules.is_refusal, rules.problems(wanted))):
         return False
     effects = list_effects(recorded_state, wanted)
-    return not any(effect.kind in ("found", "never") or effect.name.startswith(CONTRACT) for effect in effects)
+    return not any(
+        effect.kind in ("found", "never") or effect.name.startswith((CONTRACT, ENDORSERS)) for effect in effects
+    )
 
 
 def draw_last_preset(ledger, seed, edits, length=10):
@@ -114,6 +119,33 @@ def test_a_preset_fits_a_new_network_and_one_that_is_several_versions_behind():
     channels = deploy_in_turn(alone, change(alone, (f"{CODE}.version", "5"), (f"{CODE}.sequence", 5)))
     definition = channels["trade"].committed["assets"]
     assert (definition.version, definition.sequence) == ("5", 2)
+
+
+def test_a_channel_that_has_outgrown_a_chaincode_is_accepted_for_empty_and_for_older_clusters():
+    first = change(FIRST_PRESETS["fabric"], *RESTRICTION)
+    member = first["organizations"][1]
+    upgraded = change(first, (f"{CODE}.version", "2"))
+    grown = change(upgraded, *((f"organizations.{i}", {**member, "name": f"org{i}"}) for i in (2, 3)))
+    assert is_accepted(record_deployment(upgraded), grown)
+    assert is_accepted(record_deployment(first), grown)
+    assert World().propose(network(grown)).error is None
+
+
+@pytest.mark.sandbox
+def test_a_minority_s_chaincode_is_committed_with_further_approvals():
+    minority = change(
+        FIRST_PRESETS["fabric"],
+        ("organizations.1.cluster", "east"),
+        ("organizations.1.fabric", {}),
+        ("clusters.1", ...),
+        ("gateway.type", "none"),
+        (f"{CODE}.organizations", ["supplychain"]),
+        (f"{CODE}.endorsement", "OR('supplychainMSP.peer')"),
+        (f"{CODE}.init", ["InitLedger"]),
+    )
+    channel = deploy_in_turn(minority)["trade"]
+    assert set(channel.approvals["assets", 1]) == {"supplychainMSP", "carrierMSP"}
+    assert channel.initialized == {"assets": 1}
 
 
 @pytest.mark.repeated

@@ -30,6 +30,8 @@ class ChannelCommit:
     policies: Mapping[str, str]
     members: Collection[str]
     msp_ids: Mapping[str, str]
+    #: the organizations that approve the chaincode without running it
+    approvers: tuple[str, ...] = ()
 
     def is_met(self, policy: str, organizations: Iterable[str]) -> bool:
         """Return whether the peers of these organizations satisfy a policy. One that cannot be read is never met."""
@@ -64,12 +66,14 @@ def _list_needs(facts: PermanentFacts, commit: ChannelCommit, absent: list[str],
     chaincode = commit.chaincode
     name = chaincode.name
     lifecycle = commit.policies["LifecycleEndorsement"]
-    if absent and not commit.is_met(lifecycle, present):
+    missing = [*absent, *filter(facts.is_absent, commit.approvers)]
+    approving = [member for member in (*present, *commit.approvers) if member not in missing]
+    if missing and not commit.is_met(lifecycle, approving):
         reason = (
-            f"{len(present)} of the {len(commit.members)} members of channel {chaincode.channel} cannot commit chaincode "
+            f"{len(approving)} of the {len(commit.members)} members of channel {chaincode.channel} cannot commit chaincode "
             f"{name}: its LifecycleEndorsement policy is {lifecycle}"
         )
-        return require_organizations(facts, absent, reason)
+        return require_organizations(facts, missing, reason)
     if (
         absent
         and chaincode.init
@@ -77,7 +81,7 @@ def _list_needs(facts: PermanentFacts, commit: ChannelCommit, absent: list[str],
     ):
         reason = f"chaincode {name} cannot be initialized without it: the others do not satisfy its endorsement policy"
         return require_organizations(facts, absent, reason)
-    organizations = [find_organization(commit.network, member) for member in present]
+    organizations = [find_organization(commit.network, member) for member in approving]
     if facts.is_absent(chaincode.organizations[0]) and not all(one.managed for one in organizations):
         reason = f"the other operators expect it to commit chaincode {name}"
         return require_organizations(facts, chaincode.organizations[:1], reason)

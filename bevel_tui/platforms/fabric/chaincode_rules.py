@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.platforms.fabric import names
+from bevel_tui.platforms.fabric.definitions.approvers import choose_approvers
 from bevel_tui.platforms.fabric.definitions.policies import Policy, can_endorse, parse_policy
 from bevel_tui.platforms.fabric.settings import REGISTRY, Chaincode
 from bevel_tui.records.image_registries import is_missing_account
@@ -41,15 +42,18 @@ def check_approvers(network: Network) -> Iterator[PresetProblem]:
             if name in chaincode.organizations:
                 text = f"{name} is external, so it installs and approves chaincodes itself; remove it from this list"
                 yield error("chaincode-organization", (*path, "organizations"), text)
-        for channel in chaincode.channels:
+        for definition in names.split_by_channel(network, chaincode):
+            channel = str(definition.channel)
             participants = participants_by_channel[channel]
             approvers = set(chaincode.organizations).intersection(participants)
+            if approvers:
+                approvers.update(choose_approvers(network, definition))
             if participants and len(approvers) * 2 <= len(participants):
                 yield error(
                     UNUSABLE if approvers else "chaincode-majority",
                     (*path, "organizations"),
                     f"{chaincode.name} is approved by only {len(approvers)} of the {len(participants)} participants "
-                    f"in {channel}; committing it requires more than half",
+                    f"in {channel}; committing it requires more than half, so add organizations or set `endorsement`",
                 )
 
 

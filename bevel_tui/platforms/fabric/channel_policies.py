@@ -18,6 +18,7 @@ from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_all_par
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.records.effects import CONTRACT, Effect, make_effect
 from bevel_tui.records.network import Network
+from bevel_tui.records.text.enumerations import join_names
 
 #: prefix of the consent names that accept a shortage of endorsers; the chaincode's name follows
 ENDORSERS = "endorsers/"
@@ -65,12 +66,20 @@ def check_chaincodes(recorded_state: PermanentFacts, planned: ChannelHistory, wa
         members = _predict_members(recorded_state, planned, wanted, channel)
         own = {find_msp_id(planned.msp_ids, organization) for organization in chaincode.organizations}
         share = f"the preset runs it in {len(own & members)} of the {len(members)} members of channel {channel}"
-        can_commit = is_channel_policy_met(policies["LifecycleEndorsement"], own, members)
+        approvers = planned.definitions[f"{name}/{channel}"].approvers
+        approving = own | {find_msp_id(planned.msp_ids, organization) for organization in approvers}
+        can_commit = is_channel_policy_met(policies["LifecycleEndorsement"], approving, members)
         lifecycle = f"{share}, whose LifecycleEndorsement policy is {policies['LifecycleEndorsement']}"
         is_endorsed = chaincode.endorsement or is_channel_policy_met(policies["Endorsement"], own, members)
         if needs_commit and recorded_state.absent:
-            commit = ChannelCommit(wanted, chaincode, policies, members, planned.msp_ids)
+            commit = ChannelCommit(wanted, chaincode, policies, members, planned.msp_ids, approvers)
             yield from list_absence_effects(recorded_state, commit)
+        if needs_commit and approvers:
+            sentence = f"{join_names(approvers)} will approve chaincode {name} without running it: {lifecycle}"
+            result = f"{join_names(approvers)} approved chaincode {name} without running it"
+            yield make_effect("approval-only", name, sentence, result=result)
+        if not needs_commit:
+            yield from _check_former_approvers(recorded_state, chaincode)
         if needs_commit and not can_commit and not is_custom_rule(policies["LifecycleEndorsement"]):
             sentence = f"chaincode {name} cannot be committed: {lifecycle}"
             yield make_effect("too-few-approvers", name, sentence, "risk", CONTRACT + name)
@@ -84,8 +93,19 @@ def check_chaincodes(recorded_state: PermanentFacts, planned: ChannelHistory, wa
             sentence = f"bevel-tui cannot tell whether the policies of channel {channel} allow chaincode {name}, because they name more than roles"
             yield make_effect("policy-unknown", name, sentence, "warning")
         elif not can_commit:
-            sentence = f"the next upgrade of chaincode {name} will need more organizations, and so will a new network from this preset: {lifecycle}"
+            sentence = f"the next upgrade of chaincode {name} will need the approval of more organizations: {lifecycle}"
             yield make_effect("too-few-approvers", name, sentence, "warning")
+
+
+def _check_former_approvers(recorded_state: PermanentFacts, chaincode: Chaincode) -> Iterator[Effect]:
+    """Refuse to run a definition in an organization that has approved it without a package."""
+    approvers = read_facts(recorded_state).definitions[f"{chaincode.name}/{chaincode.channel}"].approvers
+    names = join_names([name for name in approvers if name in chaincode.organizations])
+    if names and chaincode.repository is not None:
+        sentence = (
+            f"{names} approved chaincode {chaincode.name} without its package; to run it there, use a new version"
+        )
+        yield make_effect("definition-refused", chaincode.name, sentence, "risk", CONTRACT + chaincode.name)
 
 
 def _predict_members(

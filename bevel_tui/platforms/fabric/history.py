@@ -165,11 +165,15 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
     for update in planner.withdrawn:
         used_numbers[update.channel] = max(update.number, used_numbers.get(update.channel, 0))
     new_channels: dict[str, State] = {name: "planned" for name in wanted if name not in facts.participants}
+    lifecycles = {name: read_policies(recorded_state, name)["LifecycleEndorsement"] for name in wanted}
+    customized = {name for name, policy in lifecycles.items() if policy != DEFAULT_POLICIES["LifecycleEndorsement"]}
     ledger = ChannelHistory(
         {**wanted, **facts.participants},
         {**dict.fromkeys(wanted, list_orderers(network)), **facts.consenters},
         tuple(planner.updates),
-        committed.plan_definitions(facts.definitions, network, outside_changes.sequences, recorded_state.absent),
+        committed.plan_definitions(
+            facts.definitions, network, outside_changes.sequences, recorded_state.absent, customized
+        ),
         {**facts.new_channels, **new_channels},
         used_numbers,
         msp_ids=msp_ids,

@@ -182,9 +182,15 @@ def chaincode_releases(
     for definition in split_by_channel(network, chaincode):
         if organization.name not in definition.organizations:
             continue
-        yield release(definition.channel, f"approve-{_name_definition(definition)}", "fabric-chaincode-approve")
+        yield name_approval_release(definition, index)
         if organization.name == definition.organizations[0]:
             yield from name_commit_releases(definition, index)
+
+
+def name_approval_release(definition: Chaincode, index: int) -> NamedRelease:
+    """Return the release with which an organization approves a chaincode from `split_by_channel`."""
+    name = f"approve-{_name_definition(definition)}"
+    return _name_chaincode_release(index, definition.name, definition.channel, name, "fabric-chaincode-approve")
 
 
 def name_commit_releases(definition: Chaincode, index: int) -> list[NamedRelease]:

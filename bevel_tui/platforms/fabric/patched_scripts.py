@@ -14,6 +14,8 @@ COUCHDB_PORT = r"^  - protocol: TCP\n    name: couchdb\n(?:    .*\n)+?    \{\{- 
 
 #: logged by ``approval_check.sh`` when the approval already exists
 APPROVAL_EXISTS_LINE = 'echo "Channel ${CHANNEL_NAME} already has the approval of ${CORE_PEER_LOCALMSPID}, skipping..."'
+#: logged by the Job of an organization that approves a chaincode without running it
+APPROVAL_ONLY_LINE = 'echo "${CORE_PEER_LOCALMSPID} approves ${CHAINCODE_NAME} without installing it."'
 
 _LIST_CHANNELS = (
     'osnadmin channel list -o "${ORDERER_URL}" --ca-file "${OSN_TLS_CA_ROOT_CERT}" '

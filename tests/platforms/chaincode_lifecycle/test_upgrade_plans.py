@@ -170,3 +170,28 @@ def test_another_operators_server_follows_the_commit():
     awaited, owed = list_exchanges("bc")
     assert (awaited, owed) == ({"east/b-net/approve-assets", "east/c-net/approve-assets"}, {"east/a-net/commit-assets"})
     assert list_exchanges("a") == [owed, awaited]
+
+
+MINORITY = {"organizations": ["a"], "endorsement": "OR('aMSP.peer')"}
+
+
+def list_approving(recorded_state, wanted):
+    return [step.organization for step in plan(recorded_state, wanted).values() if step.release == "approve-assets"]
+
+
+def test_a_committed_definition_gets_no_further_approvers():
+    recorded_state = deployed(network(endorsement=MINORITY["endorsement"]))
+    assert list_approving(recorded_state, network(**MINORITY)) == ["a"]
+
+
+@pytest.mark.parametrize(("absent", "approving"), [("", "ab"), ("b", "abc")])
+def test_an_upgrade_finds_its_majority_among_those_present(absent, approving):
+    recorded_state = without(deployed(network(**MINORITY)), absent)
+    assert list_approving(recorded_state, network("2", **MINORITY)) == list(approving)
+    assert not any(effect.is_guarded for effect in list_effects(recorded_state, network("2", **MINORITY)))
+
+
+def test_an_approval_without_a_package_needs_a_new_version_to_run():
+    code = {**MINORITY, "external": None, "repository": {"url": "git.example.test/assets"}}
+    effects = list_effects(deployed(network(**code)), network(**code | {"organizations": ["a", "b"]}))
+    assert [effect.name for effect in effects if effect.is_guarded] == ["contract/assets"]

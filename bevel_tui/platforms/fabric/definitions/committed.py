@@ -12,6 +12,7 @@ from collections.abc import Container, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
+from bevel_tui.platforms.fabric.definitions.approvers import choose_approvers, list_candidates
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.names import chaincodes, split_by_channel
 from bevel_tui.platforms.fabric.settings import Chaincode, Collection
@@ -31,6 +32,7 @@ class Definition:
       were first installed with that fixed sequence.
     - `is_upgrade`: whether it follows another definition, whose servers may be in use.
     - `stand_ins`: the organizations that have committed a definition because the first one was absent.
+    - `approvers`: the organizations that approve it without running it. See `definitions.approvers`.
     - `version`: empty if only the sequence numbers are known.
     - `package`: what the peers installed this version from, or empty if unknown.
     - `init`: the initialization call that was made, or empty if unknown.
@@ -48,6 +50,7 @@ class Definition:
     label: str = ""
     is_upgrade: bool = False
     stand_ins: tuple[str, ...] = ()
+    approvers: tuple[str, ...] = ()
     state: State = field(default="planned", compare=False)
     replaces: Definition | None = field(default=None, compare=False, repr=False)
 
@@ -103,17 +106,26 @@ def _describe_package(chaincode: Chaincode) -> str:
 
 
 def plan_definitions(
-    recorded: Definitions, network: Network, sequences: Mapping[str, int], absent: Container[str] = ()
+    recorded: Definitions,
+    network: Network,
+    sequences: Mapping[str, int],
+    absent: Container[str] = (),
+    customized_channels: Container[str] = (),
 ) -> dict[str, Definition]:
     """Return the definitions to record for a deployment of `network`, without the `absent` organizations.
 
-    `sequences` holds the next number of each definition that has to replace one that others have committed.
+    `sequences` holds the next number of each definition that has to replace one that others have committed. The
+    `customized_channels` have another LifecycleEndorsement policy than a majority.
     """
     definitions = dict(recorded)
     for place, chaincode in list_places(network):
         known = recorded.get(place)
         planned = define(chaincode) if known is None else _follow_definition(known, chaincode, sequences.get(place, 0))
-        definitions[place] = _choose_stand_ins(planned, absent)
+        candidates = list_candidates(network, chaincode)
+        approvers = tuple(name for name in (known or planned).approvers if name in candidates)
+        if planned.state != "done" and chaincode.channel not in customized_channels:
+            approvers = choose_approvers(network, chaincode, approvers, absent)
+        definitions[place] = _choose_stand_ins(replace(planned, approvers=approvers), absent)
     return definitions
 
 
@@ -166,6 +178,7 @@ def dump_definition(definition: Definition) -> dict[str, object]:
         "label": definition.label,
         "is_upgrade": definition.is_upgrade,
         "stand_ins": definition.stand_ins,
+        **({"approvers": definition.approvers} if definition.approvers else {}),
         "version": definition.version,
         "endorsement": definition.endorsement,
         "collections": [one.model_dump(mode="json", exclude_defaults=True) for one in definition.collections],
@@ -186,6 +199,7 @@ def load_definition(data: Mapping[str, Any]) -> Definition:
         "organizations": tuple(data["organizations"]),
         "init": tuple(data["init"]),
         "stand_ins": tuple(data.get("stand_ins", ())),
+        "approvers": tuple(data.get("approvers", ())),
         "replaces": data["replaces"] and load_definition(data["replaces"]),
     }
     fields = {**data, **nested}
@@ -213,4 +227,4 @@ def load_sequences(data: Mapping[str, tuple[int, int]]) -> dict[str, Definition]
 
 def has_history(definitions: Definitions) -> bool:
     """Return whether the definitions lead to other steps than the preset would give a new network."""
-    return any(one.is_upgrade or one.stand_ins for one in definitions.values())
+    return any(one.is_upgrade or one.stand_ins or one.approvers for one in definitions.values())

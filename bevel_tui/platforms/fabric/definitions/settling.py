@@ -46,7 +46,9 @@ def settle_definitions(
 
 
 def _has_other_operators(applied: Network, tried: Definition) -> bool:
-    return any(one.name in tried.organizations and not one.managed for one in applied.organizations)
+    return any(
+        one.name in (*tried.organizations, *tried.approvers) and not one.managed for one in applied.organizations
+    )
 
 
 def _find_jobs(
@@ -91,7 +93,7 @@ def _settle_definition(tried: Definition, commit: Installed, msp_ids: Mapping[st
 
 
 def _withdraw(tried: Definition) -> Definition | None:
-    return tried.replaces and replace(tried.replaces, stand_ins=tried.stand_ins)
+    return tried.replaces and replace(tried.replaces, stand_ins=tried.stand_ins, approvers=tried.approvers)
 
 
 def _read_values(values: Mapping[str, Any], tried: Definition, msp_ids: Mapping[str, str]) -> Definition | None:

@@ -12,6 +12,7 @@ from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.fabric import patch_names
 from bevel_tui.platforms.fabric.chart_facts import CRYPTO, INIT_ONCE_LINE, TOOLS_IMAGE, FabricChart, prepend_peer_wait
 from bevel_tui.platforms.fabric.patched_scripts import (
+    APPROVAL_ONLY_LINE,
     SERVER_PROBE,
     read_approval_check,
     read_endorser_lines,
@@ -164,7 +165,8 @@ def _make_definition_objects(
 def approve(chart: FabricChart) -> list[MutableObject]:
     name = f"{_format_job_name(chart, 'approvecc', chart.text('peer.name', 'peer0'))}-{chart.text('chaincode.sequence', '1')}"
     approval_check = read_approval_check().splitlines() if patch_names.SKIP_EXISTING_APPROVAL in chart.patches else []
-    script = [*approval_check, "peer lifecycle chaincode approveformyorg"]
+    without_package = [APPROVAL_ONLY_LINE] if patch_names.APPROVAL_ONLY in chart.patches else []
+    script = [*approval_check, *without_package, "peer lifecycle chaincode approveformyorg"]
     return _make_definition_objects(chart, name, "approvechaincode", script, _build_definition_env(chart))
 
 

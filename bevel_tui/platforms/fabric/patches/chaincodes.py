@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from bevel_tui.platforms.fabric import patch_names, patched_scripts
 from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, INIT_ONCE_LINE
 from bevel_tui.platforms.fabric.patched_scripts import (
+    APPROVAL_ONLY_LINE,
     COLLECTIONS_FILE,
     SERVER_PROBE,
     read_endorser_lines,
@@ -192,6 +193,20 @@ def select_present_endorsers(tree: Tree) -> Tree:
         tree = replace_in_templates(tree, unused, "", what="a line of the commit readiness query", times=3)
     pattern = r"^( +)for item in \$ENDORSERS_CORE_PEER_ADDR$"
     return replace_in_templates(tree, pattern, _indent_lines(lines) + r"\g<0>", what="the loop over the endorsers")
+
+
+@define_patch(patch_names.APPROVAL_ONLY, "fabric-chaincode-approve")
+def approve_without_package(tree: Tree) -> Tree:
+    """Approve the package ID in ``chaincode.packageId``, which may be empty, instead of an installed package.
+
+    A peer starts to endorse once that package is installed. [fabric-chaincode-approve/templates/approve_chaincode.yaml]
+    """
+    lines = _indent_lines([APPROVAL_ONLY_LINE, "PACKAGE_ID={{ quote $.Values.chaincode.packageId }}"])
+    return replace_all(
+        tree,
+        ("the package query", r"^( +)peer lifecycle chaincode queryinstalled .*\n +PACKAGE_ID=.*\n", lines, 1),
+        ("the package option", r"--package-id \$", "--package-id=$", 1),
+    )
 
 
 def _indent_lines(lines: Iterable[str]) -> str:

@@ -31,6 +31,7 @@ from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
 from bevel_tui.platforms.common.service_names import choose_service_suffix
 from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, format_invoke_arguments, list_admin_msp_items
+from bevel_tui.platforms.fabric.definitions.approvers import choose_approvers
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
@@ -39,10 +40,12 @@ from bevel_tui.platforms.fabric.names import (
     abbreviate_channel,
     chaincodes,
     list_custom_msp_ids,
+    name_approval_release,
     name_commit_releases,
     releases_by_role,
     split_by_channel,
 )
+from bevel_tui.platforms.fabric.patch_names import APPROVAL_ONLY
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
 from bevel_tui.platforms.fabric.steps.chaincode_corrections import correct_job, list_fixed_values
@@ -174,7 +177,9 @@ class Chaincodes(FabricView):
                 planned.append(server)
             planned += [*installs, *own_approvals.values()]
         for definition in split_by_channel(self.network, chaincode):
-            planned += self.commit(definition, approvals[definition.channel], servers)
+            further = [self.approve_only(approver, definition) for approver in self.list_approvers(definition)]
+            approvals[definition.channel] += [step.id for step in further if step.organization not in self.absent]
+            planned += [*further, *self.commit(definition, approvals[definition.channel], servers)]
         if not self.is_upgrade(chaincode):
             return planned
         delayed = {server.id: self.delay_server(chaincode, name, server, planned) for name, server in servers.items()}
@@ -207,6 +212,12 @@ class Chaincodes(FabricView):
         """Return the organizations that run a chaincode, in preset order."""
         return [o for o in self.network.organizations if o.name in chaincode.organizations]
 
+    def list_approvers(self, definition: Chaincode) -> list[Organization]:
+        """Return the organizations that approve a chaincode on one channel without running it."""
+        recorded = self.definitions.get(f"{definition.name}/{definition.channel}")
+        names = choose_approvers(self.network, definition) if recorded is None else recorded.approvers
+        return [organization for organization in self.network.organizations if organization.name in names]
+
     def list_committers(self, definition: Chaincode) -> list[Organization]:
         """Return the organizations that have a commit release for a channel, starting with those present."""
         stand_ins = self.find_definition(definition, definition.channel).stand_ins
@@ -220,7 +231,8 @@ class Chaincodes(FabricView):
         The Jobs of any further committer run afterwards, and find that nothing is left to do.
         """
         members = self.members(definition)
-        present = [member for member in members if member.name not in self.absent]
+        approving = [*members, *self.list_approvers(definition)]
+        present = [member for member in approving if member.name not in self.absent]
         running = {member.name: servers[member.name].id for member in present if member.name in servers}
         index = [chaincode.name for chaincode in chaincodes(self.network)].index(definition.name)
         planned: list[Step] = []
@@ -230,7 +242,8 @@ class Chaincodes(FabricView):
             planned += authorities
             needs += [authority.id for authority in authorities]
             for release in name_commit_releases(definition, index):
-                planned.append(self.endorsed(committer, definition, release, members, tuple(needs)))
+                endorsers = members if release.chart == "fabric-chaincode-invoke" else approving
+                planned.append(self.endorsed(committer, definition, release, endorsers, tuple(needs)))
                 needs = [planned[-1].id, *running.values()]
         return planned
 
@@ -452,6 +465,17 @@ class Chaincodes(FabricView):
         join = next(join for join in joins if (join.peer, join.channel) == (peer, channel))
         needs = (*(step.id for step in installs), self.step_id(organization, join.name))
         return self.plan_release(organization, chaincode, release, values, needs)
+
+    def approve_only(self, organization: Organization, definition: Chaincode) -> ReleaseStep:
+        """Return the approval step of an organization that does not run the chaincode.
+
+        It approves the package that it would install, if that is known in advance, so that it can run it later.
+        """
+        index = [chaincode.name for chaincode in chaincodes(self.network)].index(definition.name)
+        step = self.approve(organization, definition, name_approval_release(definition, index), [])
+        package_id = "" if definition.repository else self.package(organization, definition).id
+        values = {**step.values, "chaincode": {**step.values["chaincode"], "packageId": package_id}}
+        return replace(step, values=values, patches=(*step.patches, APPROVAL_ONLY))
 
     def authority(self, source: Organization, target: Organization) -> HandoffStep:
         """Return the handoff that gives `target` the TLS CA certificate it needs to connect to the peer of `source`."""

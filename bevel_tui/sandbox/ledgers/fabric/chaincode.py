@@ -21,6 +21,7 @@ from bevel_tui.platforms.fabric.chart_facts import INIT_ONCE_LINE
 from bevel_tui.platforms.fabric.definitions.policies import parse_policy
 from bevel_tui.platforms.fabric.patched_scripts import (
     APPROVAL_EXISTS_LINE,
+    APPROVAL_ONLY_LINE,
     COLLECTIONS_FILE,
     read_endorser_lines,
     read_sequence_lines,
@@ -240,7 +241,7 @@ async def approve(context: PodContext) -> None:
         p.id for known_label, p in context.world.ledger(Ledgers).installed.get(peer, {}).items() if label in known_label
     ]
     context.log(f"Package Id Extracted {' '.join(package_ids)}")
-    if len(package_ids) != 1:
+    if len(package_ids) != 1 and APPROVAL_ONLY_LINE not in context.args:
         raise context.fail("Error: trailing args detected\nChaincode approve failed.")
     await _connect_orderer(context)
     current = channel.committed.get(name)
