@@ -32,6 +32,27 @@ def keep_running_order(network: Network, running: Network) -> Network:
     return network.model_copy(update=ordered)
 
 
+def locate_in_preset(path: str, ordered: Network, preset: Network) -> str:
+    """Convert a path such as ``organizations[2].cluster`` from the running network's order to that of the preset."""
+    ordered_value: object = ordered
+    preset_value: object = preset
+    parts = []
+    for part in path.split("."):
+        name, _, index = part.removesuffix("]").partition("[")
+        ordered_value = getattr(ordered_value, name, None)
+        preset_value = getattr(preset_value, name, None)
+        if not index.isdecimal() or not (isinstance(ordered_value, tuple) and isinstance(preset_value, tuple)):
+            parts.append(part)
+            continue
+        ordered_value = dict(enumerate(ordered_value)).get(int(index))
+        names = [getattr(entry, "name", entry) for entry in preset_value]
+        wanted = getattr(ordered_value, "name", ordered_value)
+        position = names.index(wanted) if wanted in names else int(index)
+        preset_value = dict(enumerate(preset_value)).get(position)
+        parts.append(f"{name}[{position}]")
+    return ".".join(parts)
+
+
 def _order_value(value: object, former: object) -> object:
     if value == former:
         return value

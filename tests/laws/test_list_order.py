@@ -12,6 +12,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.records.effects import GENESIS
 from tests.laws.histories import list_codes, record_deployment
+from tests.laws.world import World
 from tests.network.documents import BASES, FABRIC, change, network
 
 CODE = {"name": "assets", "external": {"image": "example.test/assets:1"}}
@@ -72,6 +73,16 @@ def test_another_first_organization_needs_a_new_ledger(ledger):
     document = enlarge(ledger)
     effects = list_effects(record_deployment(document), network(reverse_lists(document)))
     assert ("organizations[0].name", GENESIS) in [(effect.path, effect.name) for effect in effects]
+
+
+def test_a_refusal_numbers_the_entries_as_the_file_does():
+    document = enlarge("fabric")
+    world = World()
+    world.deploy(network(document))
+    founder, second, third = document["organizations"]
+    renamed = {**third, "fabric": {**third["fabric"], "msp_id": "Other"}}
+    proposal = world.propose(network({**document, "organizations": [founder, renamed, second]}))
+    assert [refusal.effect.path for refusal in proposal.refusals] == ["organizations[1].fabric.msp_id"]
 
 
 def with_channels(names, *codes):

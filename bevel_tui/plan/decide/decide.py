@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.list_order import locate_in_preset
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import (
     cluster_rules,
@@ -76,12 +77,22 @@ def decide(network: Network, running: ObservedState, command: Command) -> Propos
     if goal.runs_preset:
         from bevel_tui.plan.decide.decide_steps import decide_steps  # `status` needs none of these rules
 
-        return decide_steps(_decide_deployment(proposal))
+        return _refer_to_preset(decide_steps(_decide_deployment(proposal)), network)
     if goal.changes_releases and not proposal.refusals:
         return _decide_destroy(proposal)
     if goal.uses_data:
         return proposal.evaluate(network_state.list_state_effects(proposal))
     return proposal
+
+
+def _refer_to_preset(proposal: Proposal, preset: Network) -> Proposal:
+    """Number the list entries in the effects' paths as the user's file does. The rules see the running order."""
+
+    def relocate(effect: Effect) -> Effect:
+        return replace(effect, path=locate_in_preset(effect.path, proposal.network, preset))
+
+    refusals = tuple(replace(refusal, effect=relocate(refusal.effect)) for refusal in proposal.refusals)
+    return replace(proposal, effects=tuple(map(relocate, proposal.effects)), refusals=refusals)
 
 
 def _check_clusters(proposal: Proposal) -> Proposal:
