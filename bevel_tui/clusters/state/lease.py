@@ -29,7 +29,7 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.api_errors import ApiError, suppress_status
 from bevel_tui.clusters.state.inventory import ensure_home
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import HOME, network_labels, object_name
+from bevel_tui.records.labels import HOME, NETWORK, network_labels, object_name
 from bevel_tui.records.objects import JsonField, JsonView, KubeObject, MutableObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import stop_tasks
@@ -143,7 +143,16 @@ async def _delete_unchanged(client: ClusterClient, network: str, lease: _LeaseVi
 
 async def is_held(client: ClusterClient, network: str) -> bool:
     """Return whether a network's Lease is held by a run that may still be alive. May raise ApiError."""
-    lease = _LeaseView(await client.get(lease_ref(network)))
+    return _is_alive(_LeaseView(await client.get(lease_ref(network))))
+
+
+async def list_holding_networks(client: ClusterClient) -> set[str]:
+    """Return the networks whose Lease is held by a run that may still be alive. May raise ApiError."""
+    leases = map(_LeaseView, await client.list("coordination.k8s.io/v1", "Lease", HOME, labels=NETWORK))
+    return {lease.labels[NETWORK] for lease in leases if _is_alive(lease)}
+
+
+def _is_alive(lease: _LeaseView) -> bool:
     return not lease.is_unheld and lease.measure_age(time.time()) <= lease.duration
 
 

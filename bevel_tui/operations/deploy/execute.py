@@ -24,6 +24,7 @@ from bevel_tui.operations.deploy.install.rolling_restart import wait_for_removal
 from bevel_tui.operations.deploy.moved_clusters import retire_predecessors
 from bevel_tui.operations.deploy.recording import founding_record, mark_volumes
 from bevel_tui.operations.deploy.recording.check_marks import record_check_results
+from bevel_tui.operations.deploy.run.neighbour_runs import refuse_neighbour_runs
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.network_records import (
     FoundingRecord,
@@ -97,6 +98,9 @@ async def _change_clusters(
         await confirm_proposal(run, names)
         if taken_over:
             await confirm_steps(ctx)
+        await gather_all(
+            refuse_neighbour_runs(run.proposal, ctx.clusters[name], _list_changing_steps(ctx)) for name in names
+        )
         await retire_predecessors(run)
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
         await prepare_returning_volumes(ctx)
