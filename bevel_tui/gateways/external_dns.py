@@ -78,6 +78,11 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
     return (namespace, finish_step(release, manifests(release), behaviours[EXTERNAL_DNS_CHART.name]))
 
 
+def format_owner_id(network: Network, cluster: Cluster, settings: ExternalDns) -> str:
+    """Return the ID with which a cluster's external-dns marks its records."""
+    return f"{settings.owner or network.name}-{cluster.name}"
+
+
 def _build_values(network: Network, cluster: Cluster, settings: ExternalDns) -> dict[str, object]:
     domain = str(cluster.domain)
     return {
@@ -86,7 +91,7 @@ def _build_values(network: Network, cluster: Cluster, settings: ExternalDns) -> 
         "sources": ["service"],
         "policy": settings.policy,
         "registry": "txt",
-        "txtOwnerId": f"{settings.owner or network.name}-{cluster.name}",
+        "txtOwnerId": format_owner_id(network, cluster, settings),
         "domainFilters": [settings.zone or domain],
         # Reconcile as soon as a Service changes rather than once a minute, because the DNS step and `destroy` wait for
         # the records.

@@ -135,6 +135,29 @@ def test_network_is_refused_if_the_only_external_dns_ignores_its_domain():
     assert world.propose(make_network("stage", dns={"mode": "external-dns"})).error.code is Code.GATEWAY_SHARED
 
 
+def make_environment(context, domain=None, **settings):
+    clusters = [{"name": "east", "context": context, "domain": f"{domain or context}.example.test"}]
+    dns = {"mode": "external-dns", "external_dns": {"provider": "aws", "zone": "example.test", **settings}}
+    return make_network("trade", dns=dns, clusters=clusters)
+
+
+@pytest.mark.parametrize(
+    ("settings", "is_refused"),
+    [({}, True), ({"owner": "trade"}, True), ({"owner": "stage"}, False), ({"zone": None}, False)],
+)
+def test_environments_in_a_common_zone_need_their_own_owner_ids(settings, is_refused):
+    world = deploy_all(make_environment("prod"))
+    world.responding = ("prod", "stage")
+    error = world.propose(make_environment("stage", **settings)).error
+    assert (error and error.code) == (Code.GATEWAY_SHARED if is_refused else None)
+
+
+def test_running_environments_with_the_same_owner_id_can_still_be_deployed():
+    world = deploy_all(make_environment("prod"), make_environment("stage"))
+    world.responding = ("prod", "stage")
+    assert world.propose(make_environment("stage")).error is None
+
+
 # ---------------------------------------------------------------- gateways, CRDs, roles and monitoring
 
 PAIRS = [("besu", "fabric", "haproxy"), ("besu", "corda", "ambassador")]

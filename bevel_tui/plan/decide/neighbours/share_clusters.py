@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from bevel_tui.plan.decide import cluster_rules, shared_gateways
-from bevel_tui.plan.decide.neighbours import dns_controller
+from bevel_tui.plan.decide.neighbours import dns_controller, dns_owners
 from bevel_tui.plan.decide.node_ports import compare_shared_gateways
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
@@ -29,6 +29,7 @@ def share_clusters(proposal: Proposal) -> Proposal:
         _refuse_shared_namespaces(proposal)
         proposal = _check_gateways(proposal, shared)
         proposal = proposal.add_notices(dns_controller.compare_settings(proposal))
+        dns_owners.refuse_taken_owner_ids(proposal)
     except BevelError as conflict:
         # other commands don't change anything that the networks share, and backups must remain possible
         return replace(proposal, conflict=conflict) if command.goal.changes_releases else proposal
