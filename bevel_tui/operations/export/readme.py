@@ -101,12 +101,14 @@ def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
 def _explain_removals(export_plan: ExportPlan) -> list[str]:
     network = export_plan.network
     effects = platform(network.platform.type).list_partner_effects(network, "export")
+    commands = [line for effect in effects for line in effect.words.get("commands", "").splitlines()]
     return [
         "## If this replaces an earlier export\n",
         "These files describe the preset as it is now, and remove nothing that you have deleted from it.\n",
         "- Uninstall the releases that are no longer listed. Before you uninstall a node that votes, remove it from the ledger.",
         *(f"- {make_sentence(effect.reason)}" for effect in effects),
         "",
+        *(["```sh", *commands, "```\n"] if commands else []),
     ]
 
 

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import re
+import shutil
+import subprocess
 
 import pytest
 import yaml
@@ -32,7 +35,13 @@ def test_argocd_gets_a_health_check_for_ingresses_without_an_address(preset, eng
     assert ("resource.customizations.health.networking.k8s.io_Ingress" in files["README.md"]) == is_needed
 
 
+@pytest.mark.skipif(not shutil.which("jq"), reason="needs jq")
 def test_readme_says_how_former_partners_leave_the_allowlist() -> None:
     network = besu(platform={"node_allowlist": True})
     readme = render_texts(network, build(network), ExportTarget("helmfile"))["README.md"]
-    assert f"`{MARK}`" in readme
+    edits = re.findall(r"get configmap besu-peers -o json \| jq '(.*)' \| kubectl .* replace -f -", readme)
+    assert len(edits) == len(network.organizations)
+    own = ["enode://a@node:30303?discport=0"]
+    config_map = json.dumps({"data": {"static-nodes.json": json.dumps([*own, f"enode://b@PARTNER:30303{MARK}"])}})
+    edited = subprocess.run(["jq", edits[0]], input=config_map, capture_output=True, text=True, check=True).stdout
+    assert json.loads(json.loads(edited)["data"]["static-nodes.json"]) == own

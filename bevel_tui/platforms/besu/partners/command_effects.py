@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bevel_tui.platforms.besu.partners.external_nodes import MARK
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common.module_protocols import Occasion
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
 from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.text.shell import kubectl
 
 _ON_OWN_CHAIN = {
     "create": "these external nodes can copy the whole ledger and send transactions: {names}",
@@ -36,7 +39,17 @@ def describe_occasion(network: Network, occasion: Occasion) -> Iterator[Effect]:
     if names and sentence:
         yield make_effect(f"external-nodes-{occasion}", names, sentence.format(names=names), "warning")
     if occasion == "export" and not names and read_settings(network).node_allowlist:
-        yield make_effect("external-nodes-remain", network.name, _FORMER_PARTNERS)
+        effect = make_effect("external-nodes-remain", network.name, _FORMER_PARTNERS)
+        yield replace(effect, words={"commands": "\n".join(_list_removal_commands(network))})
+
+
+def _list_removal_commands(network: Network) -> Iterator[str]:
+    """Yield the commands that delete all external nodes from the organizations' lists of peers."""
+    edit = f'.data["static-nodes.json"] |= (fromjson | map(select(endswith("{MARK}") | not)) | tojson)'
+    for organization in network.organizations:
+        if organization.managed:
+            start = kubectl(network.cluster(organization.cluster).context, namespace_of(network, organization))
+            yield f"{start} get configmap besu-peers -o json | jq '{edit}' | {start} replace -f -"
 
 
 def is_ledger_compared(recorded_state: PermanentFacts) -> bool:
