@@ -380,8 +380,7 @@ charts:
   - chart: fabric-chaincode-upgrade
     facts: A1; 0.3
     reason: >-
-      `peer chaincode upgrade` belongs to Fabric 1.4. The existing releases approve and commit a new version or
-      sequence.
+      `peer chaincode upgrade` belongs to Fabric 1.4. The existing releases approve and commit a new definition.
   - chart: zkkafka
     facts: "0.3"
     reason: >-

@@ -12,11 +12,11 @@ expect:
     east/supplychain-net/allchannel:
     - orderers
     east/supplychain-net/peer0:
-    - global.containerChanges.peer0.env[0].value
+    - global.containerChanges.peer0.env[1].value
     east/supplychain-net/peer1:
-    - global.containerChanges.peer1.env[0].value
+    - global.containerChanges.peer1.env[1].value
     west/carrier-net/peer0:
-    - global.containerChanges.peer0.env[0].value
+    - global.containerChanges.peer0.env[1].value
   remove:
   - east/supplychain-net/allchannel-update-2
   - east/supplychain-net/orderer5
