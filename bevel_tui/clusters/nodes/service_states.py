@@ -9,7 +9,7 @@ from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.diagnosis.health.stop_states import select_states
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.stop_rule import State
+from bevel_tui.network.stop_rule import State, is_stoppable
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.steps import Step
 
@@ -17,10 +17,17 @@ from bevel_tui.records.steps import Step
 async def read_service_states(
     network: Network, steps: Sequence[Step], clusters: Mapping[str, ConnectedCluster]
 ) -> dict[Service, dict[LedgerNode, State]]:
-    """Return the judge's states for the nodes whose releases are among `steps`."""
+    """Return the judge's states for the nodes whose releases are among `steps`.
+
+    A contract's server cannot be probed from outside its cluster, so it counts as working if that is not connected.
+    Its organization's other nodes then decide.
+    """
     reader = NodeReader(network, steps, clusters)
     services = list_services(network)
     health = await reader.judge_nodes(
         [node for node in list_ledger_nodes(network) if node.id in reader.steps], services
     )
-    return {service: select_states(health, service) for service in services}
+    hidden: dict[LedgerNode, State] = {
+        node: "working" for node in health.verdict.nodes if node.cluster not in clusters and not is_stoppable(node)
+    }
+    return {service: select_states(health, service) | hidden for service in services}

@@ -6,6 +6,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.network.ownership import seen_by
 from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox.faults.inject import activate_fault
 from tests.deployed import with_deployed_copy
@@ -75,6 +76,13 @@ async def test_a_renewal_needs_consent_for_its_restarts_and_reports_the_skipped_
         assert (renewed, error.exit_code) == (set(), 2)
         renewed, error = await renew(deployed, allow_destructive=["ledger-pause"])
     assert {"maker/orderer1", "carrier/peer0"} <= renewed and error.exit_code == 3
+
+
+@pytest.mark.repeated
+@with_deployed_copy(TRADE)
+async def test_one_organization_renews_without_consent_while_the_others_work(deployed):
+    run = api.renew(seen_by(deployed.network, ["carrier"]), 400 * 86400, kubeconfig=deployed.options.kubeconfig)
+    assert "peer0" in [one.name async for one in run if one.state == "renewed"]
 
 
 @pytest.mark.repeated
