@@ -39,7 +39,17 @@ def summarize_verdict(health: Health, evidence: Evidence) -> Health:
         doubts += (client.reason for client in clients if client.answer == "unknown")
     if not doubts:
         return replace(health, reason=describe_restriction(health))
-    return replace(health, answer="unknown", reason="; ".join(filter(None, (doubts[0], _describe_fault(health)))))
+    doubt = doubts[0] + _describe_doubtful_channels(health.verdict.quorums)
+    return replace(health, answer="unknown", reason="; ".join(filter(None, (doubt, _describe_fault(health)))))
+
+
+def _describe_doubtful_channels(quorums: Sequence[QuorumCount]) -> str:
+    """Return a parenthesis with the channels that are not known to work, or "" unless the others are."""
+    doubtful = {count.service.channel for count in quorums if count.answer != "yes"}
+    if not doubtful or "" in doubtful or all(count.service.channel in doubtful for count in quorums):
+        return ""
+    noun = "channel" if len(doubtful) == 1 else "channels"
+    return f" (this affects only {noun} {join_names(sorted(doubtful), most=3)})"
 
 
 def _report_stopped_services(health: Health, stopped: Sequence[QuorumCount]) -> Health:
