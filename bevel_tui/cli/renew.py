@@ -12,6 +12,7 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm, describe_contexts
 from bevel_tui.cli.common.signals import cancel_on_signals
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.enumerations import join_names
 
 if TYPE_CHECKING:
@@ -80,7 +81,7 @@ def command(
         raise click.UsageError("Use either --ca or --new-key.")
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.platforms.registry import platform
-    from bevel_tui.views.renewal import describe_renewal, list_renewal_pauses
+    from bevel_tui.views.renewal import describe_renewal, list_next_steps, list_renewal_pauses
 
     network = options.load_deployed(preset)
 
@@ -116,9 +117,18 @@ def command(
                 cancel=cancel,
                 allow_destructive=allow_destructive,
             )
-            async with aclosing(run) as renewals:
-                async for renewal in renewals:
-                    print_renewal(renewal)
+            renewed = []
+            try:
+                async with aclosing(run) as renewals:
+                    async for renewal in renewals:
+                        print_renewal(renewal)
+                        if renewal.state == "renewed":
+                            renewed.append(renewal)
+            except BevelError as error:
+                if error.code is Code.CLUSTER_UNREACHABLE and output == "text":  # the others have been renewed
+                    for sentence in list_next_steps(network, renewed):
+                        printer.line(sentence)
+                raise
         return _describe_success(network, work, new_keys, is_complete=work == list(due))
 
     sentences = asyncio.run(renew())
