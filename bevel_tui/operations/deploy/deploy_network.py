@@ -39,7 +39,8 @@ async def deploy_network(run: Run) -> bool:
         try:
             return await _deploy(run)
         finally:
-            forget_silence()
+            if run.control is not None:  # a screen stays open, and its user can try again
+                forget_silence()
 
 
 async def _deploy(run: Run) -> bool:
