@@ -13,6 +13,7 @@ from typing import Literal
 
 from bevel_tui.network.changed_fields import NODES
 from bevel_tui.network.node_effects import count_nodes, has_data
+from bevel_tui.network.pending_names import name_pending_steps
 from bevel_tui.plan.change_list.edit_steps import trace_edits
 from bevel_tui.plan.change_list.pending_work import PendingWork
 from bevel_tui.plan.change_list.preset_rows import PresetEdit, list_ledger_entries
@@ -54,6 +55,7 @@ def list_change_rows(proposal: Proposal) -> tuple[ChangeRow, ...]:
         return tuple(row for edit, _ in trace_edits(proposal) for row in edit.rows)
     organization_rows = list(_list_organization_rows(work))
     rows = [*organization_rows, *_list_edit_rows(work, organization_rows)]
+    rows += _list_catch_up_rows(work, _collect_ids(rows))
     rows += _list_step_rows(work, rows, _collect_ids(organization_rows))
     return tuple(sorted(_merge_equal_rows([*stepless_rows, *rows]), key=lambda row: "+~-".index(row.sign)))
 
@@ -175,6 +177,27 @@ def _list_counted_nodes(work: PendingWork, edit: PresetEdit, step_ids: Sequence[
     shared_ids = [step_id for step_id in step_ids if step_id not in node_ids]
     for step_id in node_ids:
         yield _describe_step(work, work.steps[step_id]).model_copy(update={"steps": (step_id, *shared_ids)})
+
+
+# ---------------------------------------------------------------- changes missed during an absence
+
+
+def _list_catch_up_rows(work: PendingWork, explained_ids: Collection[str]) -> Iterator[ChangeRow]:
+    record = work.proposal.former_record
+    for organization, pending_ids in record.pending.items() if record else ():
+        ids_by_name: dict[str, list[str]] = {}
+        for step_id in work.select_ids(pending_ids):
+            if step_id not in explained_ids and not _is_always_listed(work, work.steps[step_id]):
+                (name,) = name_pending_steps(work.proposal.network, [step_id])
+                ids_by_name.setdefault(name, []).append(step_id)
+        for name, step_ids in ids_by_name.items():
+            yield ChangeRow(
+                sign="~",
+                subject=f"{organization}: {name}",
+                detail="missed while absent",
+                restarts=work.name_restarts(step_ids) or None,
+                steps=tuple(step_ids),
+            )
 
 
 # ---------------------------------------------------------------- single steps

@@ -5,7 +5,7 @@ import pytest
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.absence.outages import TRADE, complete, deploy, edit, outage, refuse, render
+from tests.operations.deploy.absence.outages import TRADE, complete, deploy, edit, outage, preview, refuse, render
 
 CODE = "platform.chaincodes.0"
 PRICES = [{"name": "prices", "organizations": ["maker", "carrier"]}]
@@ -34,6 +34,7 @@ async def test_an_organization_catches_up_with_several_upgrades(deployed):
         assert summary.count("not participating") == 1 and "bank-net" not in summary
         await complete(deployed, third)
         assert read_definition(deployed) == ("2", 3, 2, 2)
+    assert [row.subject for row in (await preview(deployed, third)).rows] == ["bank: version 2 of chaincode assets"]
     changed, pending = await complete(deployed, third)
     assert changed == {f"north/bank-net/{name}-assets" for name in ("install-peer0", "approve", "cc")}
     assert (pending, read_definition(deployed)) == ([], ("2", 3, 3, 3))
