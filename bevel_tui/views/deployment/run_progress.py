@@ -59,7 +59,7 @@ def summarize_result(view: RunView, finished: RunFinished, *, names_network: boo
     if refused(finished):
         if finished.outcome == "interrupted":
             return state, f"Interrupted. {subject} was not changed."
-        if finished.code == Code.DESTRUCTIVE:  # a refusal says itself that nothing was changed
+        if finished.code in (Code.DESTRUCTIVE, Code.GATEWAY_SHARED):  # a refusal says itself that nothing was changed
             return state, f"{subject} could not be {done}."
         return state, f"{subject} could not be {done}. Nothing was changed."
     if finished.outcome == "ok" and view.command == "destroy":
