@@ -34,12 +34,13 @@ def test_only_deletions_that_a_row_names_are_merged():
     assert list(map(str, merged)) == ["the run permanently deletes these keys and data", "c is deleted"]
 
 
-def test_the_pauses_of_single_organizations_share_a_line():
+def test_the_pauses_of_single_organizations_share_the_line_of_the_restarts():
     pauses = [make_effect(PAUSES, name, f"{name} pauses") for name in ("bank", "shop")]
     everyone = make_effect(PAUSES, "ledger", "the ledger pauses", "warning")
-    assert list(map(str, merge_effects([], [everyone, *pauses]))) == [
+    restarts = make_effect("nodes-restart", "peer", "2 peers restart one at a time")
+    assert list(map(str, merge_effects([], [everyone, restarts, *pauses]))) == [
         "the ledger pauses",
-        "2 organizations each lose access to the ledger while their own node restarts",
+        "2 peers restart one at a time; 2 organizations each lose access while their own node restarts",
     ]
 
 

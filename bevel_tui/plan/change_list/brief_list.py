@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from dataclasses import replace
 
 from bevel_tui.network.stop_rule import PAUSES
 from bevel_tui.records.change_rows import ChangeRow
@@ -20,17 +21,18 @@ def drop_shared_restarts(rows: Sequence[ChangeRow], effects: Sequence[Effect]) -
 
 
 def merge_effects(rows: Sequence[ChangeRow], effects: Sequence[Effect]) -> tuple[Effect, ...]:
-    """Merge the deletions that rows already name, and the pauses that each affect only one organization."""
+    """Merge the deletions that rows already name, and add the pauses of single organizations to the restarts' line."""
     deleting_ids = {step_id for row in rows if row.data == "deleted" for step_id in row.steps}
     pauses = [effect for effect in effects if (effect.code, effect.kind) == (PAUSES, "note")]
+    restarts = [effect for effect in effects if effect.code == "nodes-restart"]
     merged = []
     for effect in effects:
         if effect.code == "data-deleted" and effect.is_loss and effect.steps and deleting_ids.issuperset(effect.steps):
             sentence = "the run permanently deletes these keys and data"
             merged.append(Effect(kind="warning", reason=sentence, code=effect.code, is_loss=True))
-        elif len(pauses) > 1 and effect in pauses:
-            sentence = f"{len(pauses)} organizations each lose access to the ledger while their own node restarts"
-            merged.append(Effect(kind="note", reason=sentence, code=PAUSES))
-        else:
+        elif len(pauses) > 1 and restarts and effect is restarts[-1]:
+            sentence = f"{effect.reason}; {len(pauses)} organizations each lose access while their own node restarts"
+            merged.append(replace(effect, reason=sentence))
+        elif len(pauses) < 2 or not restarts or effect not in pauses:
             merged.append(effect)
     return tuple(dict.fromkeys(merged))
