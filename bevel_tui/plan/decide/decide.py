@@ -39,6 +39,7 @@ from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.removals import describe_staying_releases
 from bevel_tui.plan.decide.root_owned_volumes import warn_about_root_owned_volumes
 from bevel_tui.plan.decide.single_node_clusters import relax_budgets
+from bevel_tui.plan.decide.steps.stopped_peers import check_stopped_peers
 from bevel_tui.plan.decide.unknown_voters import list_unverified_removals
 from bevel_tui.plan.decide.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.observed import stored_records
@@ -118,6 +119,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
     proposal = replace(proposal, effects=(*proposal.effects, *list_replaced_validators(proposal)))
     proposal = replace(proposal, effects=(*proposal.effects, *warn_about_dropped_nodes(proposal, present)))
     proposal = replace(proposal, effects=(*proposal.effects, *warn_about_critical_clusters(proposal)))
+    proposal = replace(proposal, effects=(*proposal.effects, *check_stopped_peers(proposal)))
     proposal = review_departures(proposal, present)
     effects = [
         *network_state.list_state_effects(proposal),

@@ -33,13 +33,12 @@ def offer_voter_replacement(proposal: Proposal, recorded_state: PermanentFacts, 
     A preset only has node counts, so this is limited to the organization's last voter.
     """
     network = recorded_state.applied
-    record = platform(network.platform.type)
     organization = next(each for each in network.organizations if each.name == loss.organization)
     voters = [release for release in releases(network, organization) if release.role in _COUNT_FIELDS]
     if not voters or voters[-1].name != loss.words["release"]:
         return loss
-    if len(voters) == 1 and (record.members_in_genesis or organization is network.organizations[0]):
-        return loss  # the founder needs a voter, and a Fabric organization without orderers cannot add any
+    if len(voters) == 1 and organization is network.organizations[0]:
+        return loss  # the founder needs a voter
     voter = voters[-1]
     others = {
         node
