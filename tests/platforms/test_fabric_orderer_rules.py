@@ -8,6 +8,8 @@ import pytest
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.platforms.common.permanent_facts import LedgerLists
+from bevel_tui.platforms.fabric.rewinds import list_undone_changes
+from tests.platforms.fabric_partner import make_entry
 from tests.platforms.fabric_records import deployed, leaving
 from tests.platforms.networks import fabric
 
@@ -100,3 +102,18 @@ def test_a_dropped_channel_counts_the_orderers_that_were_removed_earlier():
     ]
     (refusal,) = list_refusals(deployed(two, dropped), network(1, 0, 0, channels=[ORDERS]))
     assert refusal.subject == "audit"
+
+
+def test_a_rewind_names_the_orderers_that_came_and_went():
+    assert list_undone_changes(network(2, 0, 0), network(1, 1, 0), "orders") == [
+        "the removal of maker/orderer2",
+        "the addition of carrier/orderer-carrier-1",
+    ]
+
+
+def test_a_partner_is_told_about_changed_orderers():
+    partner = {"channels": [{"name": "orders", "participants": ["maker", "carrier", "bank"]}]}
+    before, after = (network(*counts, **partner, external_organizations=[make_entry()]) for counts in ((3, 0), (3, 2)))
+    for wanted, subjects in ((before, []), (after, ["bank"])):
+        effects = list_effects(deployed(before), wanted)
+        assert [effect.subject for effect in effects if effect.code == "partner-needs-orderers"] == subjects

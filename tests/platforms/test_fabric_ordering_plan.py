@@ -96,6 +96,14 @@ def test_peers_restart_between_the_withdrawal_and_the_first_removal() -> None:
         assert peer.id in releases["maker/orders-update-6"].needs
 
 
+def test_newcomer_proves_its_connection_before_its_admission() -> None:
+    releases = plan_releases(deploy(CENTRAL), SPREAD)
+    checks = {step.organization: step for step in releases.values() if "connection" in step.values.get("update", ())}
+    assert checks["carrier"].id in releases["maker/orders-update-1"].needs
+    assert checks["bank"].id in releases["maker/orders-update-2"].needs
+    assert "orderer1.maker-net:7050" in checks["bank"].values["peer"]["otherOrderers"]
+
+
 def test_first_peer_keeps_the_enrolment_scripts_and_the_founders_address() -> None:
     releases = plan_releases(deploy(CENTRAL), SPREAD)
     assert releases["bank/peer0"].values["certs"]["settings"]["createConfigMaps"]

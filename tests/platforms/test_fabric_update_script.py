@@ -34,8 +34,10 @@ case "$1 $3" in
   "compute_update "*) jq --arg c "$3" '{channel_id: $c, write_set: .channel_group}' "$7" > "$last" ;;
 esac
 """
-#: The configuration block changes with each update. DOWN lists the orderers that are unreachable.
+#: The configuration block changes with each update. DOWN lists the orderers that are unreachable, and STATUS is every
+#: orderer's refusal.
 PEER = """#!/bin/sh
+[ -z "$STATUS" ] || { echo "Error: can't read the block: &{$STATUS}"; exit 1; }
 for address in $DOWN; do
   case " $* " in *" -o $address "*) echo "Error: failed to create deliver client: context deadline exceeded"; exit 1 ;; esac
 done
@@ -479,6 +481,13 @@ def test_unreachable_organization_is_not_admitted(job: Job) -> None:
     variables = {"ORDERER_ADDRESSES": address, "DOWN": address}
     done = job.run("carrierMSP", makes=True, submits=True, joins=True, subject="admission", **variables)
     assert (done.returncode, job.calls) == (1, ["fetch"])
+
+
+@pytest.mark.parametrize(("status", "code"), [("", 0), ("FORBIDDEN", 0), ("NOT_FOUND", 1), ("SERVICE_UNAVAILABLE", 1)])
+def test_newcomer_needs_an_answer_from_a_working_orderer(job: Job, status: str, code: int) -> None:
+    done = job.run("brokerMSP", makes=True, submits=False, joins=False, subject="connection", STATUS=status)
+    assert done.returncode == code, done.stdout + done.stderr
+    assert code == 0 or find_cause(done.stdout).startswith("an organization gets no answer")
 
 
 def test_ordering_organization_becomes_a_member_with_its_revocations(job: Job) -> None:

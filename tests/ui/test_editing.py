@@ -248,3 +248,15 @@ async def test_the_home_screen_shows_no_old_state_on_return(size, monkeypatch, t
         await app.push_screen(BaseScreen())
         await press(pilot, "escape", "home")
         assert "Reading the clusters" in picture(app) and "nodes ·" not in picture(app)
+
+
+async def test_the_editor_spreads_the_orderers_with_one_key(monkeypatch, tmp_path):
+    app, setup = edit_running_network(monkeypatch, tmp_path, "fabric-three-clusters")
+    paths = [("organizations", index, "fabric", "orderers") for index in range(3)]
+    for path, count in zip(paths, (3, 0, 0), strict=True):
+        setup.draft.set(path, count)
+    async with running(app, (120, 40)) as pilot:
+        app.push_screen(create_step_screen("organizations", setup))
+        await settle(pilot)
+        await press(pilot, "s")
+        assert [setup.draft.get(path) for path in paths] == [1, 1, 1]

@@ -25,6 +25,7 @@ UPDATE_KEY = "update_base64"
 NOTHING = "none"
 #: A deployment gives up after three attempts. A Job that kept trying could change the orderers during the rollback.
 _ORDERING_BACKOFF = 3
+_ORDERING_SUBJECTS = ("connection", "admission", "orderer", "endpoints", "group")
 
 behaviours = {
     CHART: describe_pods(
@@ -72,7 +73,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     )
     labels = chart.build_labels(release, "fabric-channel-update-job", CHART)
     template = chart.build_pod(labels, keep, init=[update], volumes=volumes)
-    backoff = _ORDERING_BACKOFF if subject in ("admission", "orderer", "endpoints", "group") else 6
+    backoff = _ORDERING_BACKOFF if subject in _ORDERING_SUBJECTS else 6
     objects = [manifest_builders.job(release, namespace, template, backoff=backoff)]
     if chart.text("update.partner"):
         name = chart.text("update.definition")
@@ -83,6 +84,8 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 def _find_subject(chart: FabricChart) -> str:
     if chart.on("update.spent"):
         return "spent"
+    if chart.on("update.connection"):
+        return "connection"
     if chart.text("update.partner"):
         return "partner"
     if chart.text("update.batch"):

@@ -104,6 +104,12 @@ class OrdererScene(Disaster):
         target = self.world.sites[self.network.cluster(cluster).context]
         await self._set_paths(f"127.101.{target.number}.1:* timeout", target)
 
+    async def drop_traffic_from(self, cluster, target):
+        """Block one cluster's connections to another's gateway."""
+        source, destination = (self.world.sites[self.network.cluster(name).context] for name in (cluster, target))
+        paths = f"127.101.{destination.number}.1:* timeout"
+        await source.client.apply(build_object("ConfigMap", INSIDE_NAMESPACE, INSIDE, data={"paths": paths}))
+
     async def allow_traffic(self):
         await self._set_paths("", None)
 

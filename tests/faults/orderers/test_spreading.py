@@ -74,6 +74,14 @@ async def test_spread_orderers_survive_the_loss_of_the_founders_cluster(deployed
     await cut_off_cluster(scene.world, deployed.sandbox.clusters, "bevel-east")
     await asyncio.sleep(10)
     await scene.send_transaction("bank")
+    document = read_preset(1, 1, 1)
+    document["platform"]["channels"][0]["batch"] = {"timeout": "3s"}
+    scene.use(document)
+    assert ended(await scene.deploy(timeout=3600))[0] == 0
+    assert scene.channels["orders"].batch["timeout"] == "3s"
+    document["organizations"][1]["fabric"]["orderers"] = 2
+    scene.use(document)
+    assert ended(await scene.deploy(timeout=3600))[0] == 3
 
 
 @pytest.mark.repeated
@@ -122,6 +130,20 @@ async def test_an_orderer_that_the_others_cannot_reach_never_votes(deployed, tmp
     await scene.allow_traffic()
     await scene.change(read_preset(1, 1, 0))
     assert scene.list_consenters() == ["orderer-carrier-1", "orderer1"]
+
+
+@pytest.mark.repeated
+@with_deployed_copy(CENTRAL)
+async def test_an_organization_that_cannot_reach_the_orderers_is_not_needed_for_the_rollback(deployed, tmp_path):
+    scene = OrdererScene(deployed, tmp_path)
+    await scene.drop_traffic_from("west", "east")
+    scene.use(read_preset(3, 1, 0))
+    code, message = ended(await scene.deploy(timeout=3600))
+    assert (code, "carrierMSP cannot use the existing orderers" in message) == (1, True), message
+    assert [list(channel.ordering) for channel in scene.channels.values()] == [["makerMSP"]] * 2
+    scene.use(read_preset(3, 0, 0))
+    await scene.recover(allow_destructive=("orderer-carrier-1",), check=False)
+    assert not await scene.list_claims("west", "orderer")
 
 
 @pytest.mark.repeated
@@ -195,16 +217,16 @@ async def test_the_founders_earlier_volume_is_refused_beside_the_new_orderers(de
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("index", [0, 1])
+@pytest.mark.parametrize("name", ["orderer1", "orderer-bank-1"])
 @with_deployed_copy(CENTRAL)
-async def test_an_orderer_with_an_empty_volume_rejoins_after_the_change(deployed, tmp_path, index):
+async def test_an_orderer_with_an_empty_volume_rejoins_after_the_change(deployed, tmp_path, name):
     scene = OrdererScene(deployed, tmp_path)
     await scene.change(read_preset(1, 1, 1), *OLD_ORDERERS)
     earlier = scene.read_channels()
-    orderer = find_nodes(scene.world, "orderernode")[::-1][index]
+    (orderer,) = find_nodes(scene.world, f"orderernode-{name}")
     await scale(scene.world, [orderer], 0)
     await scene.delete_claims(orderer)
     await scene.recover(timeout=3600)
-    for name, chain in scene.read_channels().items():
-        assert chain[: len(earlier[name])] == earlier[name]
+    for channel, chain in scene.read_channels().items():
+        assert chain[: len(earlier[channel])] == earlier[channel]
     assert [len(channel.orderers) for channel in scene.channels.values()] == [3, 3]

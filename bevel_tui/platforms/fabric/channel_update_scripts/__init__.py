@@ -23,10 +23,13 @@ def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "memb
     - ``admission``, which adds an organization without consenters to the Orderer group, or removes it;
     - ``orderer``, which adds a consenter, and ``group``, which removes one, and with the last one its organization;
     - ``endpoints``, which withdraws or restores an organization's endpoints;
+    - ``connection``, which only proves that an organization reaches the orderers, before its admission;
     - ``spent`` (see `Update.is_spent`).
     """
     if subject == "spent":
         return read_script(__file__, "spent.sh")
+    if subject == "connection":
+        return _join_parts("connection")
     if subject in ("batch", "addresses", "endpoints"):
         change = "changes"
     elif joins:
@@ -43,7 +46,11 @@ def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "memb
     update.append("submit" if submits else "sign")
     if submits and subject in _CONSENTER_SUBJECTS:
         update.append("settle")
-    parts = (read_script(__file__, f"{part}.sh") for part in ("begin", *checks, *update))
+    return _join_parts("read_channel", *checks, *update)
+
+
+def _join_parts(*names: str) -> str:
+    parts = (read_script(__file__, f"{name}.sh") for name in ("begin", *names))
     return read_script(fabric.__file__, "find_orderer.sh") + "".join(parts)
 
 

@@ -100,6 +100,9 @@ class Signatures(FabricView):
         signers = self.signers(update)
         newcomer = self.organization(update.organization)
         steps: list[Step] = []
+        if update.group and update.joins and newcomer is not None and signers:
+            steps += self._plan_connection_check(update, newcomer, _list_creations(planned, update.channel))
+            earlier_ids.append(steps[-1].id)
         for index, signer in enumerate(signers):
             values = {
                 "channel": update.channel,
@@ -135,6 +138,23 @@ class Signatures(FabricView):
                 needs += (root.id for root in roots)
             steps.append(self._plan_signing_step(update, signer, values, needs))
         return steps
+
+    def _plan_connection_check(self, admission: Update, newcomer: Organization, needs: Sequence[str]) -> list[Step]:
+        """Return the steps that prove that a newcomer reaches the orderers. Once admitted, it may have to sign a rollback."""
+        # its own number, because that of an admission that never started is given to the next update
+        check = replace(admission, number=_derive_number(f"connection{admission.number}"), signers=(newcomer.name,))
+        values: dict[str, object] = {
+            "channel": check.channel,
+            "member": self.find_member(check),
+            "makes": True,
+            "submits": False,
+            "connection": True,
+        }
+        roots = [hand_over_root(self, self.founder, newcomer)] if self._is_later_owner(newcomer) else []
+        if roots:
+            values["roots"] = [self.founder.name]
+        step = self._plan_signing_step(check, newcomer, values, [*needs, *(root.id for root in roots)])
+        return [*roots, replace(step, about=f"it checks that {newcomer.name} reaches the orderers of {check.channel}")]
 
     def _is_later_owner(self, signer: Organization) -> bool:
         """Return whether a signer's own orderers may not be consenters yet, so that its Jobs also try the founder's."""

@@ -53,6 +53,10 @@ async def update(context: PodContext) -> None:
         return
     roots = [context.files.get("/orderer/tls/cacert", b""), *list_added_roots(context)]
     client = OrdererClient(context, name, context.files.get("/crypto/msp/cacerts/ca.crt", b""), roots)
+    if context.env.get("CHANGE") == "connection":
+        await client.check_connection()
+        await _store_update(context, NOTHING)
+        return
     try:
         channel = await client.find_channel()
     except ContainerFailed:

@@ -56,6 +56,15 @@ class OrdererClient:
         reasons = "; ".join(f"{address}: {response}" for address, response in responses.items())
         raise self._context.fail(f"Error: no orderer of channel {self._name} responds with a leader: {reasons}")
 
+    async def check_connection(self) -> None:
+        """Raise ContainerFailed unless an orderer delivers the channel, or refuses it to an outsider."""
+        try:
+            await self.find_channel()
+        except ContainerFailed as error:
+            if "FORBIDDEN" not in error.message:
+                summary = f"Error: {self._msp} cannot use the existing orderers of channel {self._name}"
+                raise self._context.fail(f"{summary}: {error.message.partition('with a leader: ')[2]}") from None
+
     async def wait_until_reached(self, addresses: Iterable[str]) -> None:
         """Wait until each address accepts a TLS connection."""
         for address in addresses:
