@@ -35,7 +35,8 @@ from bevel_tui.platforms.fabric.configuration.evaluate_configuration import (
 from bevel_tui.platforms.fabric.definitions.ledger_messages import LedgerDefinition
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.protobuf import decode_fields, encode, read_bytes, read_text
-from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
+from bevel_tui.records.network_record import HOME, UNFINISHED, inventory_name
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ProcessQueryResult, Snapshot
 
 BLOCKS = Path(__file__).with_name("fabric_blocks")
 CONFIG_BLOCK = gzip.decompress((BLOCKS / "config.block.gz").read_bytes())
@@ -257,3 +258,28 @@ def test_an_added_collection_cannot_be_reverted():
     collection = {"name": "secret", "policy": "OR('makerMSP.member')", **counts}
     (difference,) = evaluate_policy(POLICY, collections=[collection]).differences
     assert (difference.change.field, bool(difference.advice)) == ("collections", True)
+
+
+def take_snapshot_without_new_orderers(annotations) -> Snapshot:
+    document = NETWORK.model_dump(by_alias=True, exclude_unset=True)
+    document["organizations"][0]["fabric"]["orderers"] = 5
+    hosts = (f"orderer{number}.ord-net" for number in (1, 2, 3, 4))
+    config = edit(DEPLOYED, "Orderer/ConsensusType", VALUES, encode_consensus(*hosts))
+    endpoints = encode(*((1, f"orderer{number}.ord-net:7050") for number in (1, 2, 3, 4)))
+    config = edit(config, "Orderer/ordMSP/Endpoints", VALUES, endpoints)
+    blocks = [ConfigBlock(BlockOrigin(411, 760.0, ("ordMSP",)), config)]
+    snapshot = take_snapshot(evaluate_channel(Network.model_validate(document), "orders", blocks)[0])
+    metadata = {"name": inventory_name("trade"), "namespace": HOME, "annotations": annotations}
+    inventory = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}
+    return replace(snapshot, clusters=(ClusterSnapshot("east", now=1000.0, objects={"ConfigMap": (inventory,)}),))
+
+
+def test_a_long_list_names_only_what_is_missing():
+    assert summarize_differences(take_snapshot_without_new_orderers({})) == (
+        "channel orders (consenters without orderer5.ord-net:7050 instead of all 5; "
+        "to restore it, run `bevel-tui deploy trade`)"
+    )
+
+
+def test_an_orderer_that_an_unfinished_run_has_yet_to_add_is_no_difference():
+    assert summarize_differences(take_snapshot_without_new_orderers({UNFINISHED: "change"})) == ""

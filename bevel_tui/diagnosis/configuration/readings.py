@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from bevel_tui.diagnosis.configuration.chain_configuration import describe_chain
-from bevel_tui.records.ledger_configuration import MEMBERS, BlockingSetting, LedgerConfiguration
+from bevel_tui.diagnosis.relations.new_members import has_unfinished_change
+from bevel_tui.records.ledger_configuration import CONSENTERS, MEMBERS, BlockingSetting, LedgerConfiguration
 from bevel_tui.records.snapshot import Snapshot
 
 
@@ -15,10 +18,18 @@ def list_configurations(snapshot: Snapshot, network: str) -> list[LedgerConfigur
             place = (configuration.channel, configuration.contract)
             if place not in newest or _rank(configuration) > _rank(newest[place]):
                 newest[place] = configuration
+    if any(facts.name == network and has_unfinished_change(snapshot, facts) for facts in snapshot.networks):
+        newest = {place: _omit_pending_additions(configuration) for place, configuration in newest.items()}
     chain = describe_chain(snapshot, network)
     if chain is not None:
         newest["", ""] = chain
     return [newest[place] for place in sorted(newest)]
+
+
+def _omit_pending_additions(configuration: LedgerConfiguration) -> LedgerConfiguration:
+    """Omit the missing members and consenters, because the stored preset lists them before its run has added them."""
+    differences = (one for one in configuration.differences if one.change.field not in (MEMBERS, CONSENTERS))
+    return replace(configuration, differences=tuple(differences))
 
 
 def _rank(configuration: LedgerConfiguration) -> tuple[bool, int, int]:

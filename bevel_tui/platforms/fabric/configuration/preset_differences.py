@@ -32,6 +32,7 @@ from bevel_tui.platforms.fabric.names import (
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.ledger_configuration import MEMBERS, PresetDifference
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.text.enumerations import join_names
 
 MANUAL_PAGE = "docs/reference/ledger-configuration.md"
 _PORTS = {"peer": 7051, "orderer": 7050}
@@ -169,7 +170,12 @@ def _compare_addresses(network: Network, channel: str, values: Mapping[str, str]
 
 def _describe_gap(field: str, label: str, wanted: tuple[str, ...], present: tuple[str, ...]) -> PresetDifference:
     setting = ChannelSetting(field, label, SEPARATOR.join(sorted(wanted)), field.rpartition("/")[2], wanted)
-    return PresetDifference(describe_change(setting, setting.value, SEPARATOR.join(present), {}))
+    change = describe_change(setting, setting.value, SEPARATOR.join(present), {})
+    is_abbreviated = change.old != setting.value
+    if is_abbreviated and present and set(present) < set(wanted):
+        missing = [item for item in wanted if item not in present]
+        change = replace(change, old=f"all {len(wanted)}", new=f"without {join_names(missing, most=3)}")
+    return PresetDifference(change)
 
 
 def compare_definition(
