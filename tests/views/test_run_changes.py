@@ -44,6 +44,15 @@ def test_the_steps_decide_the_state(peer, join, result, state):
     assert list_row_states(play_run((PEER,), {"peer": peer, "join": join}, result)) == [(PEER, state)]
 
 
+@pytest.mark.parametrize(("is_alone", "count"), [(False, 0), (True, 2)])
+def test_shared_restarts_are_left_to_the_effects_if_those_are_shown(is_alone, count):
+    rows = tuple(ChangeRow(sign="~", subject=name, restarts=("2 peers",), steps=(name,)) for name in ("tag", "image"))
+    view = play_run(rows, {"tag": "ok", "image": "ok"}, "ok")
+    view.apply(events.Notice(text="2 peers restart", code="nodes-restart", is_effect=True))
+    lines = map(strip_styles, draw_run_changes(view, Canvas(80), most=6, is_alone=is_alone))
+    assert sum(line.endswith("restarted 2 peers") for line in lines) == count
+
+
 def test_a_rollback_takes_back_an_addition():
     view = play_run((PEER,), {"peer": "ok", "join": "ok", "remove/peer": "ok"}, "interrupted", ["remove/peer"])
     assert list_row_states(view) == [(PEER, "rolled back")]

@@ -42,7 +42,7 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
     printer.line(*describe_verdict(printer, view, finished))
     for warning in _list_warnings(view, finished):
         printer.line("  ", printer.sign("warning"), warning)
-    for line in draw_run_changes(view, make_canvas(printer), most=SHORT_LIST if is_short else None):
+    for line in draw_run_changes(view, make_canvas(printer), most=SHORT_LIST if is_short else None, is_alone=True):
         printer.write_unwrapped(*line)
     print_body = _print_failures if is_short else _print_everything
     print_body(printer, view, finished)

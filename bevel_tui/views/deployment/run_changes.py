@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.records.change_rows import ChangeRow
+from bevel_tui.records.effects import Effect
 from bevel_tui.views.change_list import RowState, count_rows, draw_rows
 from bevel_tui.views.run_parts import DONE, refused
 from bevel_tui.views.state import RunView
@@ -22,11 +23,16 @@ def list_row_states(view: RunView) -> list[tuple[ChangeRow, RowState]]:
     return [(row, _find_state(view, row, is_complete=is_complete)) for row in view.changes]
 
 
-def draw_run_changes(view: RunView, canvas: Canvas, *, most: int | None = None) -> list[Line]:
-    """Draw the counts and the list for a finished run. Beyond the first `most` rows, only removals are drawn."""
+def draw_run_changes(view: RunView, canvas: Canvas, *, most: int | None = None, is_alone: bool = False) -> list[Line]:
+    """Draw the counts and the list for a finished run. Beyond the first `most` rows, only removals are drawn.
+
+    A short list leaves shared restarts to the run's effects. Set `is_alone` if the caller does not show those.
+    """
     rows = list_row_states(view)
     if not rows:
         return []
+    if most is not None and not is_alone:
+        rows = _drop_shared_restarts(view, rows)
     shown = [pair for number, pair in enumerate(rows) if most is None or number < most or pair[0].sign == "-"]
     if len(shown) == len(rows) - 1:  # the hint would take as much space as the row
         shown = rows
@@ -34,6 +40,14 @@ def draw_run_changes(view: RunView, canvas: Canvas, *, most: int | None = None) 
     if len(shown) < len(rows):
         lines.append(((f"  and {len(rows) - len(shown)} more: bevel-tui report", "dim"),))
     return lines
+
+
+def _drop_shared_restarts(view: RunView, rows: list[tuple[ChangeRow, RowState]]) -> list[tuple[ChangeRow, RowState]]:
+    from bevel_tui.plan.change_list.brief_list import drop_shared_restarts
+
+    effects = [Effect(kind="note", reason=notice.text, code=notice.code) for notice in view.notices if notice.code]
+    brief_rows = drop_shared_restarts([row for row, _ in rows], effects)
+    return [(row, state) for row, (_, state) in zip(brief_rows, rows, strict=True)]
 
 
 def _find_state(view: RunView, row: ChangeRow, *, is_complete: bool) -> RowState:

@@ -37,7 +37,7 @@ def draw_result(view: RunView, canvas: Canvas, *, example: str = "", open_items:
         return []
     lines = [line for sentence in _list_remarks(view, finished) for line in wrap(canvas, sentence)]
     if any(step.existed for step in view.steps.values()):  # the drawing already shows a new network
-        lines += draw_run_changes(view, canvas, most=SHORT_LIST)
+        lines += draw_run_changes(view, canvas, most=SHORT_LIST, is_alone=True)
     inner = Canvas(canvas.width - 4, canvas.height)
     verified = _list_verified(view, inner)
     if verified:
@@ -78,6 +78,8 @@ def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
 def _list_addresses(view: RunView, canvas: Canvas) -> list[Line]:
     """List one address for each organization."""
     endpoints = [endpoint for endpoint in view.endpoints if endpoint.exposed and endpoint.is_main]
+    order = {name: number for number, name in enumerate(view.clusters)}
+    endpoints.sort(key=lambda endpoint: order.get(endpoint.cluster, len(order)))
     shown = endpoints[: 8 if canvas.height > TALL else 3]
     width = max((len(endpoint.organization) for endpoint in shown), default=0) + 2
     lines = [line for each in shown for line in wrap_fact(canvas, each.organization.ljust(width), each.url)]
