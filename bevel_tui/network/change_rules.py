@@ -188,7 +188,7 @@ def _evaluate_move(recorded_state: PermanentFacts, name: str, change: tuple[str,
     rules = platform(recorded_state.founding.platform.type).change_rules()
     binding = rules.bound(recorded_state, name) if rules else None
     if is_in_genesis(recorded_state, name):
-        reason = binding or f"{name} is in the genesis: remove it from the preset, deploy, and then add it again"
+        reason = binding or f"{name} is in the genesis"
         return Effect(*change, "never", "", reason, MUST_REJOIN, organization=name)
     if binding:
         return Effect(*change, "never", "", binding)

@@ -193,7 +193,7 @@ def test_the_way_there_announces_an_obstacle_on_the_way_back(before, after):
         (
             "fabric",
             ("platform.channels.1", {"name": "bills"}),
-            ["channel bills is created for supplychain, carrier, and can never be deleted"],
+            ["channel bills is created for supplychain and carrier, and can never be deleted"],
         ),
     ],
 )

@@ -45,6 +45,7 @@ def test_a_founding_member_with_a_new_domain_is_told_to_rejoin() -> None:
     (effect,) = list_effects(RecordedState.of(network(FABRIC)), wanted)
     (refusal,) = evaluate([effect])
     assert (effect.path, effect.code) == ("organizations[1].domain", MUST_REJOIN)
+    assert "add it again" not in effect.reason
     assert [remedy.cost for remedy in refusal.list_remedies()] == [Cost.NOTHING, Cost.DATA]
     assert not evaluate([allow_in_new_ledger(effect)], ["genesis"])
 

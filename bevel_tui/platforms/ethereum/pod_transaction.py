@@ -28,6 +28,7 @@ from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import read_script
 
 ROLE = "ethereum-transaction"
@@ -102,7 +103,7 @@ def _evaluate_pod_results(
         summary = f"a transaction sent in {home} could not be read in {', '.join(missing)} within {took:.0f} s"
         facts = COMMITTED if any(blocks.values()) else {}
         return report(status="failed", summary=summary, code="ledger-lost-transaction", remedy=LOST_REMEDY, facts=facts)
-    summary = f"a transaction sent in {home} was read in {', '.join(blocks)} after {took:.1f} s (block {blocks[home]})"
+    summary = f"a transaction sent in {home} was read in {join_names(blocks)} after {took:.1f} s (block {blocks[home]})"
     return report(status="ok", summary=summary)
 
 

@@ -19,6 +19,7 @@ from bevel_tui.reachability.ledger_probes import TRANSACTION, NodeInterface
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import build_json_request
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_or_stop
 
 #: the gas cost of a plain transfer (Ethereum yellow paper, G_transaction)
@@ -76,7 +77,7 @@ async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], timeout
             evidence=evidence,
             facts=COMMITTED if await _is_included(sender, transaction, blocks) else {},
         ).with_advice(LOST_REMEDY, build_json_request(sender.url, body) if sender.trust is None else None)
-    clusters = ", ".join(dict.fromkeys(reader.cluster for reader in readers))
+    clusters = join_names(dict.fromkeys(reader.cluster for reader in readers))
     summary = f"a transaction sent in {sender.cluster} was read in {clusters} after {took:.1f} s (block {blocks[0]})"
     return report(status="ok", summary=summary, evidence=evidence)
 

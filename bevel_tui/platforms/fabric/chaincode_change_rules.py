@@ -18,6 +18,7 @@ from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.records.effects import CONTRACT, Effect, make_effect
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import format_path
+from bevel_tui.records.text.enumerations import join_names
 
 
 def list_chaincode_effects(recorded_state: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
@@ -179,7 +180,7 @@ def _describe_collections(chaincode: Chaincode, committed: Definition) -> Iterat
         subject = f"collection {collection.name} of {chaincode.name}"
         old_holders = holders.get(collection.name)
         if old_holders is None:
-            sentence = f"{subject} is created for {', '.join(collection.organizations)} and can never be removed"
+            sentence = f"{subject} is created for {join_names(collection.organizations)}, and can never be removed"
             result = f"{subject} was created for {', '.join(collection.organizations)} and can never be removed"
             yield make_effect("collection-created", collection.name, sentence, result=result)
             continue

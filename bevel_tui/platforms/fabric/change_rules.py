@@ -229,7 +229,7 @@ def _describe_channels(recorded_state: PermanentFacts, planned: ChannelHistory, 
         yield make_effect(
             "channel-created",
             name,
-            f"channel {name} is created for {', '.join(planned.participants[name])}",
+            f"channel {name} is created for {join_names(planned.participants[name])}",
             result=result,
         )
     for channel in channels(recorded_state.applied):
@@ -290,10 +290,10 @@ def bound(recorded_state: PermanentFacts, organization: str) -> str | None:
     ]
     if not names:
         return None
-    return (
-        f"the configuration of {', '.join(names)} contains the certificates of {organization}, which would change: "
-        "remove the organization from the preset, deploy, and then add it again"
-    )
+    reason = f"{organization} would get new certificates, but the current ones are in the configuration of {join_names(names)}"
+    if any(member.name == organization for member in recorded_state.founding.organizations):
+        return reason  # the refusal has a remedy for the organizations in the genesis
+    return f"{reason}. Remove it from the preset, deploy with --allow-destructive {organization}, and add it again"
 
 
 def check_version(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

@@ -26,6 +26,7 @@ from bevel_tui.platforms.indy.expected_objects import LEDGER_TXN
 from bevel_tui.platforms.indy.names import indy_roles
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import read_script
 from bevel_tui.tasks import gather_all
 
@@ -115,7 +116,7 @@ def _evaluate_pod_results(
             "Check whether pods in that cluster can reach the addresses in the pool's genesis.",
         ).model_copy(update={"facts": dict(COMMITTED)})
     if found_in:
-        summary = f"an identity written in {trustee.cluster} was read in {', '.join(found_in)} after {took:.1f} s"
+        summary = f"an identity written in {trustee.cluster} was read in {join_names(found_in)} after {took:.1f} s"
     else:
         summary = f"an identity was written in {trustee.cluster}, but no pod could read it"
     return _make_result(trustee, summary, None, evidence)

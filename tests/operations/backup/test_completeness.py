@@ -60,7 +60,7 @@ def test_a_gap_that_several_backups_have_is_named_once() -> None:
     network = api.load("tests/plan/cases/quorum-two-clusters-tessera-vault.yaml")
     vault, volumes = describe_gaps(network, backup_of(network, "supplychain"), backup_of(network, "carrier"))
     assert vault == "The backups of supplychain and carrier do not contain the secrets in HashiCorp Vault."
-    assert volumes.count("private payloads") == 1 and "(member-supplychain-0, member-carrier-" in volumes
+    assert volumes.count("private payloads") == 1 and "member-" not in volumes
 
 
 def test_private_data_of_peers_is_named() -> None:

@@ -152,7 +152,9 @@ def _describe_unsaved_volumes(network: Network, backups: Iterable[Backup]) -> It
         for volume in unsaved_volumes(network, backup):
             organizations[backup.organization] = None
             releases_by_content.setdefault(volume.content, {})[volume.release] = None
-    if organizations:
+    if len(organizations) > 1:  # a release's name, such as peer0, is only unique within its organization
+        yield _describe_gap(organizations, f"the data that is stored only on volumes: {'; '.join(releases_by_content)}")
+    elif organizations:
         parts = "; ".join(f"{content} ({', '.join(releases)})" for content, releases in releases_by_content.items())
         yield _describe_gap(organizations, f"the data that is stored only on these volumes: {parts}")
 

@@ -280,7 +280,7 @@ def _evaluate_reads(reports: Mapping[str, Sequence[str]], result: partial[CheckR
     other_clusters = [member.cluster for member in members if member.cluster != sender.cluster] or [sender.cluster]
     endorsed = join_names(member.name for member in members)
     summary = (
-        f"a transaction sent in {sender.cluster} and endorsed by {endorsed} was read in {', '.join(dict.fromkeys(other_clusters))} "
+        f"a transaction sent in {sender.cluster} and endorsed by {endorsed} was read in {join_names(dict.fromkeys(other_clusters))} "
         f"after {float(ended) - float(started):.1f} s (block {blocks[members[-1].name]})"
     )
     return result(status="ok", summary=summary, evidence=tuple(evidence))
