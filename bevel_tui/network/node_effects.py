@@ -42,7 +42,8 @@ class NodeChange:
     """A node that a deployment changes.
 
     Images are (container name, image) pairs. `opened` holds the images that have run with the node's volumes, and
-    `possible` holds those that may have done so. `workloads` is used for `Effect.objects`.
+    `possible` holds those that may have done so. `workloads` is used for `Effect.objects`. `position` is the
+    organization's index in the preset.
     """
 
     step: str
@@ -54,6 +55,7 @@ class NodeChange:
     opened: frozenset[tuple[str, str]] = frozenset()
     possible: frozenset[tuple[str, str]] = frozenset()
     workloads: tuple[str, ...] = ()
+    position: int = 0
 
 
 def list_node_effects(
@@ -185,7 +187,8 @@ def format_nodes(nodes: Iterable[NodeChange]) -> str:
     if not others:
         return f"{first.organization}/{first.name}"
     role = first.role if all(node.role == first.role for node in others) else "node"
-    owners = sorted({node.organization for node in group})
+    group.sort(key=lambda node: (node.position, node.organization))
+    owners = dict.fromkeys(node.organization for node in group)
     owner_names = join_names(owners) if len(owners) <= 3 else f"{len(owners)} organizations"
     return f"{count_nodes(len(group), role)} of {owner_names}"
 

@@ -144,6 +144,10 @@ class Plan:
         """The sorted names of the clusters that the plan has steps in."""
         return tuple(sorted({step.cluster for step in self.steps}))
 
+    def order_clusters(self, order: Sequence[str]) -> list[str]:
+        """Return the plan's clusters, starting with those in `order`."""
+        return [name for name in dict.fromkeys((*order, *self.clusters)) if name in self.clusters]
+
     def step(self, name: str) -> Step:
         """Return the step with this ID. Raise KeyError if there is none."""
         return self._table[name]

@@ -68,7 +68,7 @@ def text(plan: Plan, cluster_order: Sequence[str] = ()) -> str:
 
     The clusters in `cluster_order` come first, and the others follow by name.
     """
-    clusters = [name for name in dict.fromkeys((*cluster_order, *plan.clusters)) if name in plan.clusters]
+    clusters = plan.order_clusters(cluster_order)
     return "\n".join(line.rstrip() for line in _render_lines(plan, clusters)) + "\n"
 
 

@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from rich.cells import cell_len
 
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.text.enumerations import join_names, sort_names
 from bevel_tui.views.state_labels import CAUSE, SUSPECT, Line, Span, draw_sign, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_frame, measure
 
@@ -283,7 +283,8 @@ def _describe_isolation(drawing: Drawing) -> str:
     cluster = find_common_end(links)
     if not cluster or any((end, start) not in links for start, end in links):
         return ""
-    return f"{cluster} is cut off from {join_names(sorted(end for start, end in links if start == cluster), most=3)}"
+    others = sort_names((end for start, end in links if start == cluster), [each.name for each in drawing.clusters])
+    return f"{cluster} is cut off from {join_names(others, most=3)}"
 
 
 def _measure_arrows(drawing: Drawing, width: int) -> int:

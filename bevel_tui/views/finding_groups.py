@@ -115,6 +115,13 @@ def summarize_cause(group: Sequence[Finding]) -> str:
     return f"{_continue_sentence(name_cause(group[0]))} ({describe_locations(group)})"
 
 
+def state_group_cause(group: Sequence[Finding]) -> str:
+    """Return one sentence for a group. Stopped nodes are named as nodes, and not by their workloads."""
+    if group[0].code == "WL-ZERO" and _is_about_nodes(group):
+        return f"{describe_locations(group)} {'was' if len(group) == 1 else 'were'} scaled to 0."
+    return state_cause(group[0])
+
+
 def state_cause(finding: Finding) -> str:
     """Return one sentence for a list of causes. For a manual change, it says what has broken and where."""
     facts = finding.facts

@@ -23,7 +23,7 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
-from bevel_tui.views.finding_groups import describe_harmless_changes, group_by_cause, state_cause
+from bevel_tui.views.finding_groups import describe_harmless_changes, group_by_cause, state_group_cause
 from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, evaluate_networks, has_failed_checks
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview
@@ -134,7 +134,7 @@ def _print_causes(printer: TextStream, diagnosis: Diagnosis, label: str = "Cause
         more = f" ({plural(hidden, 'more problem')})" if hidden and group is shown[-1] else ""
         root = group[0]
         change = f" {root.kind} {root.name} was changed manually." if root.facts.symptom else ""
-        sentence = f"{state_cause(root)}{change}{more}"
+        sentence = f"{state_group_cause(group)}{change}{more}"
         printer.line((heading, "bold"), " " * (8 - len(heading)), printer.sign(root.severity), sentence, hang=10)
 
 

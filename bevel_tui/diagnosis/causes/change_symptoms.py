@@ -30,6 +30,10 @@ def _is_telling(symptom: Finding) -> bool:
     return symptom.kind != "Ledger" and symptom.code != "CHANGED"
 
 
-def _rank_symptom(symptom: Finding) -> tuple[bool, bool, bool]:
-    """Prefer what a pod shows, and then a traced request, to their effects on workloads and Services."""
-    return symptom.severity == "info", symptom.kind != "Pod", symptom.trace is None
+def _rank_symptom(symptom: Finding) -> tuple[bool, ...]:
+    """Prefer what a pod shows, and then a traced request, to their effects on workloads and Services.
+
+    A check without a trace comes last, because it only says that a request failed.
+    """
+    is_from_check = bool(symptom.facts.check_code)
+    return symptom.severity == "info", symptom.kind != "Pod", symptom.trace is None, is_from_check

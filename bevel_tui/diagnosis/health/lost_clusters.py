@@ -95,7 +95,7 @@ def _has_other_faults(health: Health, cluster: str) -> bool:
 
 def _name_lost_voters(shape: LedgerShape, health: Health, silent: set[str]) -> Health:
     voters = [state for state in health.nodes if state.node.role in VOTER_ROLES]
-    clusters = sorted(silent.intersection(state.cluster for state in voters))
+    clusters = dict.fromkeys(state.cluster for state in voters if state.cluster in silent)
     lost = [cluster for cluster in clusters if is_cut_off(shape, health, cluster)]
     if not lost:
         return health

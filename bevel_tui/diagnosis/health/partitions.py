@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.object_fields import list_stopped_name_servers
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.reachability.trace.elimination import HERE, Observation, eliminate
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.text.enumerations import join_names, sort_names
 from bevel_tui.records.trace import LOOKUP_FAILURES
 
 #: Nodes take about this long to notice that a connection is lost.
@@ -114,28 +114,27 @@ def describe_split(health: Health, cluster: str = "") -> str:
     if health.dns_failures:
         return describe_dns_failures(health)
     cuts = {cut for cut in health.cuts if not cluster or cluster in cut}
+    order = [state.cluster for state in health.nodes]
     failed = cuts & health.failed_links
     if failed:
-        return _describe_failed_links(cut for cut in cuts if cut in failed or cut[::-1] in failed)
+        return _describe_failed_links((cut for cut in cuts if cut in failed or cut[::-1] in failed), order)
     clusters = {name for cut in cuts for name in cut}
     common = clusters.intersection(*cuts)
     if len(common) == 1:
-        return (
-            f"the nodes in {join_names(common)} are not connected to those in {join_names(sorted(clusters - common))}"
-        )
-    return f"the nodes in {join_names(sorted(clusters), most=3)} are not connected to each other"
+        return f"the nodes in {join_names(common)} are not connected to those in {join_names(sort_names(clusters - common, order))}"
+    return f"the nodes in {join_names(sort_names(clusters, order), most=3)} are not connected to each other"
 
 
-def _describe_failed_links(cuts: Iterable[Direction]) -> str:
+def _describe_failed_links(cuts: Iterable[Direction], order: Sequence[str]) -> str:
     """Return a clause such as ``clusters east and west cannot reach each other`` or ``cluster west cannot reach east``."""
     cuts = set(cuts)
     pairs = [{source, target} for source, target in cuts if source < target and (target, source) in cuts]
     if not pairs:
-        sources, targets = (sorted(set(names)) for names in zip(*cuts, strict=True))
+        sources, targets = (sort_names(set(names), order) for names in zip(*cuts, strict=True))
         noun = "cluster" if len(sources) == 1 else "clusters"
         return f"{noun} {join_names(sources, most=3)} cannot reach {join_names(targets, most=3)}"
     clusters = set.union(*pairs)
     common = set.intersection(*pairs)
     if len(common) == 1:
-        return f"cluster {join_names(common)} is cut off from {join_names(sorted(clusters - common))}"
-    return f"clusters {join_names(sorted(clusters), most=3)} cannot reach each other"
+        return f"cluster {join_names(common)} is cut off from {join_names(sort_names(clusters - common, order))}"
+    return f"clusters {join_names(sort_names(clusters, order), most=3)} cannot reach each other"

@@ -128,7 +128,7 @@ class RouteChecker:
         ready, waiting = self._list_backend_pods(planned, ports[planned.port])
         if not ready:
             summary = f"no pod behind Service {service_name} is ready"
-            fact = f"not ready: {', '.join(waiting)}" if waiting else "none of the Service's pods has an address yet"
+            fact = f"not ready: {', '.join(waiting)}" if waiting else "the Service selects no pod that has an address"
             remedy = (
                 Remedy("Find out why the Service's pods are not ready: ") + kubectl(planned.namespace, "get pods") + "."
             )

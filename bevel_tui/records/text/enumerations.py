@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+
+
+def sort_names(names: Iterable[str], order: Sequence[str]) -> list[str]:
+    """Sort names as in `order`, which is usually the preset's. Any others follow alphabetically."""
+    return sorted(names, key=lambda name: (order.index(name) if name in order else len(order), name))
 
 
 def join_names(names: Iterable[object], conjunction: str = "and", *, most: int | None = None) -> str:

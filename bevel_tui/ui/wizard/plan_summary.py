@@ -17,14 +17,14 @@ if TYPE_CHECKING:
     from bevel_tui.plan.graph import Plan
 
 
-def plan_graph(plan: Plan, width: int) -> Content:
+def plan_graph(plan: Plan, width: int, cluster_order: Sequence[str]) -> Content:
     """Render each cluster's stages from top to bottom within `width` cells, marking the critical path."""
     depth: dict[str, int] = {}
     for step in plan.steps:
         depth[step.id] = 1 + max((depth[need] for need in step.needs), default=0)
     critical = frozenset(plan.critical_path())
     lines = [Content.styled("Steps on the same line run in parallel. ◆ marks the critical path.", "$text-muted")]
-    for cluster in plan.clusters:
+    for cluster in plan.order_clusters(cluster_order):
         domain = next((s.domain for s in plan.steps if isinstance(s, DnsStep) and s.cluster == cluster), None)
         lines += [Content(""), Content.assemble((cluster, "bold"), (f"  {domain}" if domain else "", "$text-muted"))]
         steps = sorted((step for step in plan.steps if step.cluster == cluster), key=lambda step: depth[step.id])

@@ -376,7 +376,7 @@ class ReviewScreen(StepScreen):
                 return changes
             return Content.assemble(changes, (f"\n\nEquivalent command: {command}", "$text-muted"))
         if self._view == "plan":
-            return plan_summary.plan_graph(forecast.plan, width)
+            return plan_summary.plan_graph(forecast.plan, width, [each.name for each in forecast.network.clusters])
         canvas = Canvas(width)
         warnings = review_facts.draw_warnings(forecast, self._list_warnings(forecast), canvas)
         footprints = review_facts.measure_clusters(forecast)

@@ -128,6 +128,7 @@ def list_changed_nodes(proposal: Proposal, changes: Sequence[ObjectChange]) -> l
         step for step in select_releases(proposal.plan.steps) if step.id in affected_ids and _is_node(step, roles)
     ]
     former_steps = {step.id: step for step in proposal.former_steps}
+    positions = {organization.name: index for index, organization in enumerate(proposal.network.organizations)}
     nodes = []
     for step in steps:
         own_volumes = [volume for volume in volumes if volume.step is step]
@@ -143,9 +144,9 @@ def list_changed_nodes(proposal: Proposal, changes: Sequence[ObjectChange]) -> l
             has_run = bool(own_volumes) or decision.records[-1].status == "deployed"
             action = _classify_pod_action([change for change in changes if change.place in workloads], has_run=has_run)
         images = _collect_images(step, own_volumes, former_steps.get(step_id), decision)
-        nodes.append(
-            NodeChange(step_id, str(step.organization), step.release, roles[step_id], action, *images, workloads)
-        )
+        owner = str(step.organization)
+        position = positions.get(owner, len(positions))
+        nodes.append(NodeChange(step_id, owner, step.release, roles[step_id], action, *images, workloads, position))
     return nodes
 
 
