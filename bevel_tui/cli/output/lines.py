@@ -53,6 +53,7 @@ class LineRenderer(Renderer):
         self._printed_nodes: dict[tuple[str, str], float] = {}
         self._printed_findings: set[tuple[str | None, str, str]] = set()
         self._printed_warnings: set[tuple[str, str, str | None]] = set()
+        self._printed_skips: set[str | None] = set()
         self._printed_records: dict[tuple[str, str], object] = {}
         self._printed_servers: dict[tuple[str, str], tuple[float, dict[str, str]]] = {}
         self._printers: dict[type, Callable[..., None]] = {
@@ -192,6 +193,10 @@ class LineRenderer(Renderer):
             return
         if event.code == events.CLUSTER_ABSENT:  # a notice says so once for all of these steps
             return
+        if self._is_brief and self.view.command == "deploy" and event.outcome == "skipped":
+            if event.reason in self._printed_skips:  # the last line counts the skipped steps
+                return
+            self._printed_skips.add(event.reason)
         reason = f": {event.reason}" if event.reason else ""
         after = f" after {duration(event.duration)}" if event.outcome in ("failed", "timed-out") else ""
         self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{after}{reason}")
