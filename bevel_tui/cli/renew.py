@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Sequence
 from contextlib import aclosing
 from typing import TYPE_CHECKING
 
@@ -105,6 +106,8 @@ def command(
         if dry_run or not work:
             for renewal in due:
                 print_renewal(renewal)
+            if not dry_run:
+                _require_all_renewed(due)
             return []
         confirm(_format_question(network, work, new_keys), yes=yes, details=list_renewal_pauses(network, work))
         with cancel_on_signals() as cancel:
@@ -124,12 +127,13 @@ def command(
                         print_renewal(renewal)
                         if renewal.state == "renewed":
                             renewed.append(renewal)
-            except BevelError as error:
-                if error.code is Code.CLUSTER_UNREACHABLE and output == "text":  # the others have been renewed
+                _require_all_renewed(due)
+            except BevelError:
+                if renewed and output == "text":
                     for sentence in list_next_steps(network, renewed):
                         printer.line(sentence)
                 raise
-        return _describe_success(network, work, new_keys, is_complete=work == list(due))
+        return _describe_success(network, work, new_keys)
 
     sentences = asyncio.run(renew())
     unselected = [one.name for one in network.organizations if not one.managed]
@@ -151,9 +155,18 @@ def _format_question(network: Network, work: list[Renewal], new_keys: tuple[str,
     )
 
 
-def _describe_success(
-    network: Network, work: list[Renewal], new_keys: tuple[str, ...], *, is_complete: bool
-) -> list[str]:
+def _require_all_renewed(reports: Sequence[Renewal]) -> None:
+    """Raise BevelError if a due certificate is one that bevel-tui cannot renew, so that a scheduled job fails."""
+    names = [f"{report.organization}/{report.name}" for report in reports if report.state == "left"]
+    if names:
+        raise BevelError(
+            Code.STEP_FAILED,
+            f"bevel-tui cannot renew the certificates of {join_names(names)}, although they are due.",
+            remedy='Follow the advice in the lines marked "not renewed", and run `bevel-tui renew` again.',
+        )
+
+
+def _describe_success(network: Network, work: list[Renewal], new_keys: tuple[str, ...]) -> list[str]:
     from bevel_tui.views.renewal import list_next_steps
 
     if new_keys:
@@ -163,6 +176,4 @@ def _describe_success(
             "Next, give applications the new keys (`bevel-tui connect`), and make a new backup.",
         ]
     summary = "bevel-tui renewed all certificates that expire within the specified period."
-    if not is_complete:
-        summary = 'bevel-tui renewed the due certificates, except those marked "not renewed".'
     return [summary, *list_next_steps(network, work)]

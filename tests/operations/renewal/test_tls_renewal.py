@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 import base64
 import contextlib
+import sys
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -112,6 +114,12 @@ async def test_the_database_restarts_before_its_services(tmp_path: Path) -> None
         await change(network, running, {"rootcacert": root})
         (left,) = await api.due_renewals(network, 90 * DAY, kubeconfig=str(running.kubeconfig))
         assert left.state == "left" and "the ledger stops working on that date" in left.text
+        arguments = ("renew", network.name, "--kubeconfig", str(running.kubeconfig), "--yes")
+        process = await asyncio.create_subprocess_exec(
+            sys.executable, "-m", "bevel_tui", *arguments, stdout=-1, stderr=-2
+        )
+        output, _ = await process.communicate()
+        assert (process.returncode, b"[step-failed]" in output) == (1, True), output
 
 
 @pytest.mark.repeated
