@@ -31,7 +31,7 @@ def add_restart_reports(network: Network, history: ChannelHistory, steps: Sequen
     number = _FIRST_NUMBER + zlib.crc32(" ".join(releases).encode()) % _FIRST_NUMBER
     planner = _RestartReports(network, history)
     reports = []
-    reports_by_peer = {}
+    reports_by_peer: dict[str, ReleaseStep] = {}
     for organization in network.organizations:
         peers = [planner.step_id(organization, peer.name) for peer in planner.of_role(organization, "peer")]
         if peers:
