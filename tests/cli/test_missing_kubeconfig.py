@@ -15,5 +15,5 @@ def test_status_of_a_network_names_the_missing_kubeconfig(bevel, tmp_path):
 def test_the_advice_names_no_preset():
     assert advise_missing_kubeconfig(()) == (
         "Specify a kubeconfig file with --kubeconfig or $KUBECONFIG. To try a deployment without clusters, add "
-        "--sandbox to `bevel-tui deploy`."
+        "--sandbox to `bevel-tui deploy --preset FILE`."
     )

@@ -28,7 +28,7 @@ def advise_missing_kubeconfig(server_files: Sequence[str] = _SERVER_FILES) -> st
     if path is None:
         return (
             "Specify a kubeconfig file with --kubeconfig or $KUBECONFIG. To try a deployment without clusters, add "
-            "--sandbox to `bevel-tui deploy`."
+            "--sandbox to `bevel-tui deploy --preset FILE`."
         )
     if os.access(path, os.R_OK):
         return f"This machine runs a cluster. To use it, run: export KUBECONFIG={quoted(path)}"
