@@ -28,6 +28,7 @@ from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.report import facts, saved_runs
 from bevel_tui.views.report.stored_problems import load_problem
 from bevel_tui.views.state import RunView
+from bevel_tui.views.trace import draw_hops
 from tests.cli.output.conftest import Terminal
 from tests.sequences.shell import Shell
 from tests.ui.runs import Played
@@ -174,7 +175,7 @@ def require_proper_ending(run: RecordedRun, exit_code: int) -> None:
     reports = render_reports(events)
     stored = json.loads(reports.pop("json"))
     assert (stored["exit_code"], load_problem(stored["problems"][0])) == (exit_code, problem)
-    hops = "".join(hop.name for hop in problem.trace.hops) if problem.trace else ""
+    hops = "".join(text for text, _ in draw_hops(problem.trace)) if problem.trace else ""
     for name, text in {**summaries, **reports, "screen": asyncio.run(draw_screen(events))}.items():
         for expected in (problem.cause, hops):
             assert _keep_letters(expected) in _keep_letters(text), f"{name} does not show {expected!r}:\n{text}"
