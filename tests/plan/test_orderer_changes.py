@@ -42,6 +42,14 @@ def test_a_stopped_network_must_resume_before_it_gets_orderers():
     refused = world.propose(make_preset(2, 1))
     assert refused.error.code is Code.DESTRUCTIVE
     assert [effect.kind for effect in refused.effects if effect.code == "peers-miss-orderers"] == ["never"]
+    assert refused.error.message == "Stopped peers cannot resume in a run that adds orderers. Nothing was changed."
+    assert (
+        refused.error.remedy
+        == "First resume the network with its previous numbers of orderers, and then deploy this preset."
+    )
+    assert refused.error.details == (
+        "mint/peer0 and bank/peer0 would start before the orderers change, and keep using only the old ones",
+    )
     world.deploy(make_preset(2, 0)).enforce()
     assert world.propose(make_preset(2, 1)).error is None
 

@@ -101,9 +101,7 @@ def check_load_balancer(
         return _warn(f"{facts.provider} has no load balancer by default", remedy)
     if not facts.nodes or not facts.is_readable("Service") or not is_self_managed(facts):
         return BalancerSupport(None, "there is no LoadBalancer Service to show whether the cluster has a load balancer")
-    return _warn(
-        "no load balancer was detected in the cluster, so the gateway may not get an address", INSTALL_BALANCER
-    )
+    return _warn("no load balancer was detected, so the gateway may not get an address", INSTALL_BALANCER)
 
 
 def _warn(cause: str, remedy: str) -> BalancerSupport:

@@ -79,6 +79,7 @@ async def test_a_missing_load_balancer_is_a_warning_with_alternatives(labels, tm
         answers = await examine_clusters(load.load("fabric-one-cluster"), options)
     (answer,) = (each for each in answers if each.summary.endswith("[SVC-LBPEND]"))
     assert answer.status == "warning"
+    assert answer.summary.startswith("cluster east: ")
     assert answer.remedy.endswith(f"Or {USE_NODE_PORTS}. {OMIT_GATEWAY}")
 
 

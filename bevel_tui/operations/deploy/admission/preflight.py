@@ -146,6 +146,8 @@ def check_planned_load_balancers(proposal: Proposal, cluster: str, releases: Seq
         problem = check_load_balancer(facts, [port.number("port") for port in service.ports], ref).problem
         if problem is None:
             continue
+        if not problem.is_certain:  # a refusal already names the cluster of each of its reasons
+            problem = replace(problem, cause=f"cluster {cluster}: {problem.cause}")
         if len(proposal.network.clusters) == 1 and proposal.former_state is None:
             problem = replace(problem, remedy=f"{problem.remedy} {OMIT_GATEWAY}")
         obstacles.append(problem.at_step(cluster, step.id))

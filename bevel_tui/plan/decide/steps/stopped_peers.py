@@ -35,5 +35,4 @@ def check_stopped_peers(proposal: Proposal) -> list[Effect]:
     if any(step.upgrades_after for step in select_releases(proposal.former_steps)):
         advice = "after this deployment, delete the peers' pods one at a time, so that they restart"
         return [make_effect(_CODE, names, f"{problem}; {advice}", "warning", result=advice)]
-    advice = "First resume the network with its previous numbers of orderers, and then deploy this preset"
-    return [make_effect(_CODE, names, f"{problem}. {advice}", "never")]
+    return [make_effect(_CODE, names, problem, "never")]
