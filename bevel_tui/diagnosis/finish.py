@@ -41,4 +41,5 @@ def finish_finding(
         trace=draft.trace,
     )
     facts = replace(facts, quotation=mask(facts.quotation), problem=mask(problem), details=details)
+    facts = replace(facts, log_meaning=mask(facts.log_meaning))
     return finding.with_advice(remedy).with_facts(facts)

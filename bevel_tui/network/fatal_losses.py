@@ -14,7 +14,7 @@ from bevel_tui.network.services import list_ledger_nodes, list_private_stores, l
 from bevel_tui.network.stop_rule import is_stoppable, list_paused_services
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.text.enumerations import join_names, sort_names
 
 #: number of nodes or services that a message lists by name
 _MAX_NAMES = 3
@@ -102,7 +102,8 @@ def describe_data_losses(network: Network) -> Iterator[str]:
             titles_by_cluster.setdefault(store.only_cluster, []).append(store.title)
         elif store.is_divided:
             yield f"Only the participants store {store.title}, so losing a cluster can cost {_SINCE_BACKUP}."
-    for cluster, titles in sorted(titles_by_cluster.items()):
+    for cluster in sort_names(titles_by_cluster, [cluster.name for cluster in network.clusters]):
+        titles = titles_by_cluster[cluster]
         yield f"Only cluster {cluster} stores {_abbreviate(titles, 'and')}, so losing it costs {_SINCE_BACKUP}."
 
 

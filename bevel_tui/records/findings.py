@@ -27,6 +27,10 @@ class Facts:
     #: how short views show the cause, if not as it is: a main sentence, and the ones that follow it
     problem: str = ""
     details: tuple[str, ...] = ()
+    #: what a known log line means, without the container that wrote it
+    log_meaning: str = ""
+    #: the step whose Job wrote that line, as ``organization/release``; set by `adapt_findings`
+    job_step: str = ""
     #: whether the finding is about the log of a ready pod
     is_from_ready_pod: bool = False
     #: what that log line implies
@@ -128,7 +132,7 @@ class FindingDraft:
         if clue.is_cause:
             sentences = (clue.sentence,)
             evidence = clue.evidence + self.evidence
-            facts = replace(facts, problem="", details=(), names_node=True)
+            facts = replace(facts, problem="", details=(), log_meaning="", names_node=True)
         blames = tuple(dict.fromkeys(self.blames + clue.blames))
         return replace(self, sentences=sentences, remedies=remedies, facts=facts, evidence=evidence, blames=blames)
 

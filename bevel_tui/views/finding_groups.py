@@ -63,8 +63,18 @@ def describe_cause(diagnosis: Diagnosis, group: Sequence[Finding], *, is_brief: 
     if kinds["Ledger"] and group[0].kind != "Ledger":
         consequences.append("the ledger")
     problem = _describe_nodes(group) if _is_about_nodes(group) else merge_equal(map(from_finding, group))[0]
+    problem = replace(problem, cause=_state_job_cause(group) or problem.cause)
     is_too_long = is_brief and sum(map(len, problem.details)) > _BRIEF_DETAILS
     return replace(problem, consequences=tuple(consequences), details=problem.details[: 1 if is_too_long else None])
+
+
+def _state_job_cause(group: Sequence[Finding]) -> str:
+    """Return what the logs of Jobs show, after their steps and clusters. Return "" for any other group."""
+    if not all(finding.facts.job_step for finding in group):
+        return ""
+    steps = join_names(dict.fromkeys(finding.facts.job_step for finding in group), most=3)
+    clusters = join_names(dict.fromkeys(finding.cluster for finding in group), most=3)
+    return f"{steps} in {clusters}: {group[0].facts.log_meaning}"
 
 
 def _is_about_nodes(group: Sequence[Finding]) -> bool:
@@ -119,7 +129,7 @@ def state_group_cause(group: Sequence[Finding]) -> str:
     """Return one sentence for a group. Stopped nodes are named as nodes, and not by their workloads."""
     if group[0].code == "WL-ZERO" and _is_about_nodes(group):
         return f"{describe_locations(group)} {'was' if len(group) == 1 else 'were'} scaled to 0."
-    return state_cause(group[0])
+    return _state_job_cause(group) or state_cause(group[0])
 
 
 def state_cause(finding: Finding) -> str:

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.records.contracts import ContractResult
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
+from bevel_tui.records.text.enumerations import sort_names
 from bevel_tui.views.state_labels import Line, clean, plural
 from bevel_tui.views.time_formats import duration, time_of_day
 
@@ -133,14 +134,16 @@ def describe_height(height: NodeHeight, missing: int) -> tuple[str, str]:
     return "ok", str(height.height)
 
 
-def count_arrivals(heights: Iterable[NodeHeight], channel: str, block: int) -> dict[str, tuple[int, int]]:
-    """Return (nodes that have the block, nodes in the channel) for each cluster."""
+def count_arrivals(
+    heights: Iterable[NodeHeight], channel: str, block: int, order: Sequence[str]
+) -> dict[str, tuple[int, int]]:
+    """Return (nodes that have the block, nodes in the channel) for each cluster, in the given `order`."""
     counts: dict[str, tuple[int, int]] = {}
-    for height in sorted(heights, key=lambda height: height.cluster):
+    for height in heights:
         if height.channel == channel:
             arrived, nodes = counts.get(height.cluster, (0, 0))
             counts[height.cluster] = arrived + (height.height is not None and height.height >= block), nodes + 1
-    return counts
+    return {cluster: counts[cluster] for cluster in sort_names(counts, order)}
 
 
 def _name_block(block: LedgerBlock) -> str:

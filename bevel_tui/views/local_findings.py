@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
-from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_stopped
+from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_stopped, list_observed_steps
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.remedy import Remedy
@@ -55,7 +55,8 @@ def use_own_preset(command: ShellCommand | None, snapshot: Snapshot, preset_opti
 def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
     """Return the diagnosis with node names added.
 
-    If a root cause affects a single ledger node, that node's name and organization are added to its facts.
+    If a root cause affects a single ledger node, that node's name and organization are added to its facts. A known
+    line in a Job's log gets the name of the Job's step.
     """
     named = {}
     causes = [cause for network in snapshot.networks for cause in locate_roots(snapshot, diagnosis, network)]
@@ -64,7 +65,22 @@ def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
         if len(cause.nodes) == 1 and root.kind in _NODE_KINDS and root.code not in list_codes("names-no-node"):
             facts = replace(root.facts, organization=cause.nodes[0].organization, node=cause.nodes[0].release)
             named[root.id] = root.with_facts(facts)
-    return Diagnosis(findings=tuple(named.get(finding.id, finding) for finding in diagnosis.findings))
+    findings = (named.get(finding.id, finding) for finding in diagnosis.findings)
+    return Diagnosis(findings=tuple(_add_job_step(finding, snapshot) for finding in findings))
+
+
+def _add_job_step(finding: Finding, snapshot: Snapshot) -> Finding:
+    cluster = snapshot.cluster(finding.cluster)
+    if cluster is None or not finding.facts.log_meaning:
+        return finding
+    pod = cluster.find("Pod", finding.namespace, finding.name)
+    if pod is None or pod.owner.kind != "Job":
+        return finding
+    job = f"Job/{finding.namespace}/{pod.owner.name}"
+    for _, _, step in list_observed_steps(snapshot):
+        if step.cluster == finding.cluster and step.organization and job in step.renders:
+            return finding.with_facts(replace(finding.facts, job_step=f"{step.organization}/{step.release}"))
+    return finding
 
 
 def _advise_without_helm(finding: Finding, snapshot: Snapshot) -> Remedy | None:

@@ -145,7 +145,7 @@ async def draw_screen(events) -> str:
 def find_first_problem(events) -> Problem:
     """Return the problem that a failed run shows first."""
     view = RunView.of(events)
-    return [*list_run_problems(view), *list_check_problems(view.checks)][0]
+    return [*list_run_problems(view, is_brief=False), *list_check_problems(view.checks)][0]
 
 
 def _keep_letters(text: str) -> str:

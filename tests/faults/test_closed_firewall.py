@@ -18,7 +18,9 @@ from bevel_tui.platforms.common.versions.version_facts import list_version_notes
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.report import page
+from bevel_tui.views.state import RunView
 from tests.faults.first_runs import find_first_problem, require_proper_ending, set_pod_faults, start_clusters
 from tests.marks import repeated
 from tests.offline.attempts import guard_environment
@@ -89,6 +91,10 @@ def test_failed_job_is_traced_to_the_other_cluster(tmp_path):
         problem = find_first_problem(run.events)
         assert (problem.trace.origin, problem.trace.cluster, problem.trace.stops_at) == ("west", "east", "address")
         assert run.events[-1].remedy == problem.remedy
+        (shown,) = list_run_problems(RunView.of(run.events))
+        findings = [event.finding for event in run.events if event.type == "finding-raised"]
+        job_failure = [one for one in findings if one.code == "JOB-BACKOFF"][-1]
+        assert (shown.cause, shown.evidence[-1]) == (problem.cause, job_failure.cause)
     require_proper_ending(runs[0], 1)
 
 

@@ -6,7 +6,12 @@ import pytest
 import yaml
 
 from bevel_tui.network import private_gaps
-from bevel_tui.network.fatal_losses import describe_cluster_losses, describe_weak_points, find_critical_clusters
+from bevel_tui.network.fatal_losses import (
+    describe_cluster_losses,
+    describe_data_losses,
+    describe_weak_points,
+    find_critical_clusters,
+)
 from bevel_tui.network.load import parse
 from bevel_tui.network.open_items import list_open_items
 from bevel_tui.network.services import list_private_stores
@@ -23,7 +28,7 @@ TITLE = "collection prices of chaincode assets on channel orders"
 WRITE = PrivateWrite(20, 0, "assets", "prices")
 
 
-def make_network(members, *, maker_peers=1, **settings):
+def write_preset(members, *, maker_peers=1, **settings):
     collection = {"name": "prices", "organizations": members, **settings}
     chaincode = {"name": "assets", "external": {"image": "example.test/assets:1"}, "collections": [collection]}
     organizations = []
@@ -39,7 +44,11 @@ def make_network(members, *, maker_peers=1, **settings):
         "clusters": [{"name": name, "context": name, "domain": f"{name}.example.test"} for name in CLUSTERS.values()],
         "organizations": organizations,
     }
-    return parse(yaml.safe_dump(document))
+    return yaml.safe_dump(document)
+
+
+def make_network(members, **settings):
+    return parse(write_preset(members, **settings))
 
 
 @pytest.mark.parametrize(
@@ -66,6 +75,13 @@ def test_two_peers_in_one_cluster_do_not_protect_a_collection():
     assert f"losing cluster east would lose the data in {TITLE}" in describe_weak_points(network)
     item = list_open_items(network, ())[-1]
     assert (item.state, item.action) == ("warning", "back-up-volumes")
+
+
+def test_clusters_with_the_only_copies_are_in_the_presets_order():
+    document = yaml.safe_load(write_preset(["bank"]))
+    document["platform"]["chaincodes"][0]["collections"].append({"name": "routes", "organizations": ["carrier"]})
+    sentences = describe_data_losses(parse(yaml.safe_dump(document)))
+    assert [sentence.partition(" stores")[0] for sentence in sentences] == ["Only cluster west", "Only cluster north"]
 
 
 def test_a_shared_collection_survives():

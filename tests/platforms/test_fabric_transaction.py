@@ -199,7 +199,7 @@ def test_one_working_orderer_is_enough(tmp_path: Path) -> None:
         ({"METADATA_SAID": DOWN}, "ledger-refused-transaction", "endorse chaincode assettransfer; it fails at peer0."),
         ({"INVOKE_SAID": REFUSED}, "ledger-refused-transaction", "SERVICE_UNAVAILABLE -- no Raft leader"),
         ({"INVOKE_SAID": INVALID}, "ledger-refused-transaction", "(ENDORSEMENT_POLICY_FAILURE)"),
-        ({"BLOCK": ""}, "ledger-lost-transaction", "could not be read from the peers of supplychain, carrier"),
+        ({"BLOCK": ""}, "ledger-lost-transaction", "could not be read from the peers of supplychain and carrier"),
     ],
 )
 def test_what_goes_wrong_is_named(tmp_path: Path, said: dict[str, str], code: str, words: str) -> None:

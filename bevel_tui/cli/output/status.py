@@ -13,8 +13,10 @@ from bevel_tui.cli.output.diagnosis import print_causes
 from bevel_tui.cli.output.ledger_line import describe_ledgers, print_ledger_line
 from bevel_tui.cli.output.status_table import print_clusters, print_organizations
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.node_losses import list_node_losses
+from bevel_tui.diagnosis.health.summary import describe_next_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.fatal_losses import FatalLoss, describe_losses
 from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories
@@ -93,10 +95,18 @@ def _print_network(
     print_ledger_line(printer, list_ledger_lines(snapshot))
     _print_causes(printer, diagnosis, "Warning" if state.name == "running" else "Cause")
     _print_changes(printer, snapshot, diagnosis)
-    _print_risks(printer, list_node_losses(snapshot, network), wide=wide)
+    next_failure = describe_next_failure(evaluate_health(snapshot, network))
+    _print_risk(printer, next_failure)
+    if wide or not next_failure:
+        _print_node_losses(printer, list_node_losses(snapshot, network), wide=wide)
 
 
-def _print_risks(printer: TextStream, losses: Sequence[FatalLoss], *, wide: bool) -> None:
+def _print_risk(printer: TextStream, sentence: str) -> None:
+    if sentence:
+        printer.line(("Risk", "bold"), "    ", sentence, hang=8)
+
+
+def _print_node_losses(printer: TextStream, losses: Sequence[FatalLoss], *, wide: bool) -> None:
     """Print the single points of failure. Those that only cost one organization its access need `wide`."""
     shared = [loss for loss in losses if any(service.kind != "access" for service in loss.services)]
     if losses and wide:
@@ -107,7 +117,7 @@ def _print_risks(printer: TextStream, losses: Sequence[FatalLoss], *, wide: bool
         sentence = "a Kubernetes node is a single point of failure; -o wide shows it"
     else:
         return
-    printer.line(("Risk", "bold"), "    ", sentence, hang=8)
+    _print_risk(printer, sentence)
 
 
 def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState, remark: str = "") -> None:
@@ -167,6 +177,7 @@ def print_diagnosis(
         _print_state(printer, network, states[network.name])
         if states[network.name].has_nodes:
             print_ledger_line(printer, [line])
+            _print_risk(printer, describe_next_failure(evaluate_health(snapshot, network)))
     if diagnosis.findings:
         print_causes(printer, diagnosis, wide=wide)
     else:

@@ -215,9 +215,13 @@ def _may_be_caused_by_run(health: Health, previous: Health | None) -> bool:
 def _note_unqueried_nodes(health: Health) -> Health:
     """If the answer is unknown only because a running node has not been queried yet, give that as the reason."""
     is_open = health.answer == "unknown" and not (health.broken_links or health.cuts or health.stuck_pools)
-    if is_open and any(state.unasked and not state.answers for state in health.nodes):
-        return replace(health, reason="the nodes have not been queried yet", is_asking=True)
-    return health
+    unqueried = [state for state in health.nodes if state.unasked and not state.answers]
+    if not is_open or not unqueried:
+        return health
+    subject = "the nodes have"
+    if any(state.answers for state in health.nodes):
+        subject = f"{join_node_names(unqueried)} {'has' if len(unqueried) == 1 else 'have'}"
+    return replace(health, reason=f"{subject} not been queried yet", is_asking=True)
 
 
 def _apply_checks(snapshot: Snapshot, network: NetworkFacts, evidence: Evidence, health: Health) -> Health:

@@ -125,6 +125,21 @@ def _describe_missing_votes(health: Health) -> str:
     return f"{clause}, and losing cluster {join_names(critical, 'or', most=3)} would stop the ledger"
 
 
+def describe_next_failure(health: Health) -> str:
+    """Say what one more failure would stop, if the consensus has lost all voters that it can spare. Otherwise return ""."""
+    counts = [count for count in health.quorums if count.service.kind == "consensus"]
+    at_limit = []
+    for count in counts:
+        quorum = count.service.quorum
+        if count.answer == "yes" and quorum.count_met(count.possible) == quorum.needed < len(quorum.parts):
+            at_limit.append(count.service)
+    if not at_limit:
+        return ""
+    role = next(at_limit[0].quorum.list_nodes()).role
+    stopped = "the ledger" if len(at_limit) == len(counts) else join_names((one.name for one in at_limit), most=3)
+    return f"losing one more {role} would stop {stopped}"
+
+
 def _describe_fault(health: Health) -> str:
     """Describe the partition, or else the broken links closest to the ledger. Return "" if no fault is confirmed."""
     if health.is_split:

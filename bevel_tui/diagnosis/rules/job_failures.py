@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import age, identify_object, list_job_pods, quote
 from bevel_tui.diagnosis.rules.failing_containers import report_memory_kill
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import Facts, FindingDraft
+from bevel_tui.records.findings import Clue, Facts, FindingDraft
 from bevel_tui.records.objects import Pod, Workload
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -49,15 +49,16 @@ def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> FindingDraft
         remedy = "Check the namespace's events to see whether the Job's pod started. If it only needed more time, raise activeDeadlineSeconds."
     elif not log and not pods:
         remedy = "Kubernetes has deleted the Job's pod and its log. Deploy again to rerun the Job and see why it fails."
-    return locate(snapshot, "Job", job).report(
+    finding = locate(snapshot, "Job", job).report(
         "JOB-BACKOFF",
-        f"{cause} Its log shows: {last_error}" if last_error else cause,
+        cause,
         remedy,
         evidence=(f"{reason}: {message}" if message else reason, *log),
         command=kubectl(job.namespace, f"logs job/{job.name} --all-containers") if pods else None,
         terminal=True,
         facts=Facts(quotation=last_error or reason),
     )
+    return finding.add(Clue(f"Its log shows: {last_error}") if last_error else None)
 
 
 def _find_memory_kill(snapshot: ClusterSnapshot, pods: list[Pod]) -> FindingDraft | None:

@@ -180,7 +180,8 @@ def _report_log_match(
     line = match.string
     target = _find_target(entry, match)
     described = match.groupdict().get("file") or target
-    problem = f"Container {container.name}: {entry.cause}" + (f" ({described})." if described else ".")
+    meaning = entry.cause + (f" ({described})." if described else ".")
+    problem = f"Container {container.name}: {meaning}"
     quotation, details = _quote_log(read_log(snapshot, pod, container.name), match)
     # kubectl rejects --previous during a container's first run
     arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.flag("lastState") else "")
@@ -201,7 +202,7 @@ def _report_log_match(
         evidence=evidence,
         terminal=entry.is_final,
         blames=_list_blamed_objects(snapshot, pod, entry.code, target),
-        facts=Facts(quotation=quotation or quote(extract_message(line)), problem=problem),
+        facts=Facts(quotation=quotation or quote(extract_message(line)), problem=problem, log_meaning=meaning),
     )
     return finding.add(Clue(details))
 

@@ -100,7 +100,7 @@ def _evaluate_pod_results(
     blocks = {cluster: _find_value(answer, "block") for cluster, answer in answers.items() if not answer.refused}
     missing = [cluster for cluster, block in blocks.items() if block is None]
     if missing:
-        summary = f"a transaction sent in {home} could not be read in {', '.join(missing)} within {took:.0f} s"
+        summary = f"a transaction sent in {home} could not be read in {join_names(missing)} within {took:.0f} s"
         facts = COMMITTED if any(blocks.values()) else {}
         return report(status="failed", summary=summary, code="ledger-lost-transaction", remedy=LOST_REMEDY, facts=facts)
     summary = f"a transaction sent in {home} was read in {join_names(blocks)} after {took:.1f} s (block {blocks[home]})"

@@ -181,7 +181,7 @@ def _describe_collections(chaincode: Chaincode, committed: Definition) -> Iterat
         old_holders = holders.get(collection.name)
         if old_holders is None:
             sentence = f"{subject} is created for {join_names(collection.organizations)}, and can never be removed"
-            result = f"{subject} was created for {', '.join(collection.organizations)} and can never be removed"
+            result = f"{subject} was created for {join_names(collection.organizations)} and can never be removed"
             yield make_effect("collection-created", collection.name, sentence, result=result)
             continue
         for name in collection.organizations:
@@ -206,14 +206,14 @@ def _find_removed_servers(recorded_state: PermanentFacts, recorded: Definitions,
     }
     served &= {place.partition("/")[0] for place in recorded}
     wanted_chaincodes = {chaincode.name: chaincode for chaincode in chaincodes(wanted)}
-    remaining = {organization.name for organization in wanted.organizations}
     for name in sorted(served):
         if name not in wanted_chaincodes:
             sentence = f"calls to {name} will fail: it remains committed, but its servers are removed"
             yield make_effect("calls-fail", name, sentence, "warning")
             continue
         before = {member for chaincode in previous if chaincode.name == name for member in chaincode.organizations}
-        removed_from = sorted(before & remaining - set(wanted_chaincodes[name].organizations))
+        dropped = before - set(wanted_chaincodes[name].organizations)
+        removed_from = [organization.name for organization in wanted.organizations if organization.name in dropped]
         if removed_from:
-            sentence = f"calls to {name} will fail on the peers of {', '.join(removed_from)}, whose chaincode server is removed"
+            sentence = f"calls to {name} will fail on the peers of {join_names(removed_from)}, whose chaincode server is removed"
             yield make_effect("calls-fail", name, sentence, "warning")

@@ -134,7 +134,9 @@ class RouteChecker:
             )
             if not waiting:
                 remedy = (
-                    Remedy("Check that the pods exist, and that their labels match the Service's selector: ")
+                    Remedy(
+                        "If the workload was scaled to 0, scale it up. Otherwise, compare its pods' labels with the Service's selector: "
+                    )
                     + kubectl(planned.namespace, "get pods --show-labels")
                     + "."
                 )

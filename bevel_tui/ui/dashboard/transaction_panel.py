@@ -100,7 +100,8 @@ class TransactionPanel(Lines):
         lines: list[Line] = []
         if outcome.block is not None:
             spans = [(clean(f"Sent via {outcome.cluster}. Block {outcome.block} is in"), "")]
-            arrivals = ledger_explorer.count_arrivals(heights, outcome.channel, outcome.block)
+            order = [cluster.name for cluster in self._network.clusters]
+            arrivals = ledger_explorer.count_arrivals(heights, outcome.channel, outcome.block, order)
             for cluster, (arrived, nodes) in arrivals.items():
                 state = "ok" if arrived else "running"
                 spans += [(f"  {glyph(state)} {cluster}", style(state)), (f" {arrived}/{nodes} nodes", "dim")]

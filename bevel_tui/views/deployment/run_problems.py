@@ -9,7 +9,7 @@ from dataclasses import replace
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import DnsChange, DnsWaiting
-from bevel_tui.records.findings import Finding
+from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.check_causes import list_check_causes
@@ -33,6 +33,7 @@ _CREATORS = {
 _SANDBOX_DELAY = 15.0
 _SANDBOX_OVERDUE = "The sandbox did not create them (see the record-missing fault). You can add them with nsupdate."
 _CONTINUE = "Fix what the step was waiting for, then run the same command again."
+_JOB_FAILURES = ("JOB-BACKOFF", "JOB-NO-RESULT")
 _CHECK_TITLES = {"error": "A check failed", "warning": "Check warning"}
 #: a canvas taller than this many lines has room for evidence and an example command
 TALL = 14
@@ -63,11 +64,14 @@ def _draw_impact(view: RunView, canvas: Canvas) -> list[Line]:
     return wrap(canvas, canvas.sign(choose_ledger_state(line)), f"Ledger {line.summary}")
 
 
-def list_step_problems(step: StepView) -> list[Problem]:
+def list_step_problems(step: StepView, *, is_brief: bool = True) -> list[Problem]:
     """Return a step's findings as problems, plus the reason for its failure if no finding explains it."""
     place = qualify_step_name(step)
     # A check is only where a fault has shown, so its findings keep their own location.
-    problems = [from_finding(finding, None if step.kind == "check" else place) for finding in _select_findings(step)]
+    findings = _select_findings(step, is_brief=is_brief)
+    if not is_brief:
+        findings = [one.with_facts(Facts()) if one.code in _JOB_FAILURES else one for one in findings]
+    problems = [from_finding(finding, None if step.kind == "check" else place) for finding in findings]
     is_explained = any(finding.severity == "error" or finding.cause == step.reason for finding in step.findings)
     if step.state in BAD and not is_explained:
         remedy = step.remedy or (_CONTINUE if step.state == "timed-out" else "")
@@ -75,8 +79,11 @@ def list_step_problems(step: StepView) -> list[Problem]:
     return problems
 
 
-def _select_findings(step: StepView) -> list[Finding]:
-    """Put a step's broken paths first, with one of its other findings. Each container would repeat the same error."""
+def _select_findings(step: StepView, *, is_brief: bool) -> list[Finding]:
+    """Put a step's broken paths first, with one of its other findings. Each container would repeat the same error.
+
+    With `is_brief`, a Job that has failed on a broken path is only evidence for it.
+    """
     traced = [finding for finding in step.findings if finding.trace is not None]
     if not traced:
         return step.findings
@@ -84,12 +91,18 @@ def _select_findings(step: StepView) -> list[Finding]:
     others.sort(key=lambda finding: (not finding.terminal, finding.severity != "error"))
     if not others:
         return traced
+    if is_brief and step.kind != "check" and others[0].code in _JOB_FAILURES:
+        first, *rest = traced
+        return [first.model_copy(update={"evidence": (*first.evidence, others[0].cause)}), *rest]
     remedy = f"Repair the path first. If the step still fails: {others[0].remedy}"
     return [*traced, others[0].model_copy(update={"remedy": remedy})]
 
 
-def list_run_problems(view: RunView) -> list[Problem]:
-    """Return a run's unresolved problems, errors first. For failed checks, see `list_failed_checks`."""
+def list_run_problems(view: RunView, *, is_brief: bool = True) -> list[Problem]:
+    """Return a run's unresolved problems, errors first. For failed checks, see `list_failed_checks`.
+
+    Reports turn off `is_brief`, because scripts look for a failed Job's own entry, with its error in the cause.
+    """
     finished = view.finished
     if finished is not None and finished.exit_code == 0:
         return []
@@ -97,13 +110,13 @@ def list_run_problems(view: RunView) -> list[Problem]:
     if finished is None or not refused(
         finished
     ):  # if the run was refused, its error has the details, such as build output
-        problems += _list_problems_of_steps(view)
+        problems += _list_problems_of_steps(view, is_brief=is_brief)
     if finished is not None and finished.error and finished.outcome not in ("interrupted", "unreachable"):
         problems = problems or [from_run(finished)]
     return sorted(merge_equal(problems), key=lambda problem: problem.severity != "error")
 
 
-def _list_problems_of_steps(view: RunView) -> Iterator[Problem]:
+def _list_problems_of_steps(view: RunView, *, is_brief: bool) -> Iterator[Problem]:
     """Yield the problems of the running and failed steps.
 
     Problems that differ only in the node they name all get the text of the first one, so that they are drawn in a
@@ -114,7 +127,7 @@ def _list_problems_of_steps(view: RunView) -> Iterator[Problem]:
     for step in view.list_steps("running", *BAD):
         is_explained = step.kind == "check" and has_failed_checks and not step.findings
         names = (step.label, *(finding.name for finding in step.findings))
-        for problem in () if is_explained else list_step_problems(step):
+        for problem in () if is_explained else list_step_problems(step, is_brief=is_brief):
             words = (normalize_sentence(problem.cause, names), problem.remedy) if problem.severity == "error" else ()
             first = first_problems.setdefault((problem.code, *words), problem)
             yield replace(problem, cause=first.cause, remedy=first.remedy)

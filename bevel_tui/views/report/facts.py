@@ -93,7 +93,10 @@ def _describe_problems_and_failures(view: RunView, steps: list[StepView]) -> dic
 
 def _list_unresolved_problems(view: RunView) -> list[dict[str, object]]:
     """Return the unresolved problems of steps and checks, with one entry per cause."""
-    return [dump_problem(problem) for problem in (*list_run_problems(view), *list_check_problems(view.checks))]
+    return [
+        dump_problem(problem)
+        for problem in (*list_run_problems(view, is_brief=False), *list_check_problems(view.checks))
+    ]
 
 
 def _draw_network(view: RunView) -> list[Line]:

@@ -6,14 +6,14 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.model import Answer, Health, QuorumCount
-from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum
+from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.views.situation.model import MapPlace, MarkedNode, QuorumMeter
 from bevel_tui.views.situation.place_marks import list_closed_clusters
 
 
 def list_meters(health: Health, nodes: Sequence[MarkedNode], places: Mapping[MapPlace, str]) -> tuple[QuorumMeter, ...]:
     """Return a meter for each quorum. Channels and contracts with the same count share one."""
-    scopes: dict[QuorumMeter, list[str]] = {}
+    scopes: dict[QuorumMeter, list[Service]] = {}
     at_risk = _list_nodes_at_risk(health, nodes, places)
     for count in health.quorums:
         service = count.service
@@ -28,9 +28,15 @@ def list_meters(health: Health, nodes: Sequence[MarkedNode], places: Mapping[Map
             meter = QuorumMeter(
                 title, role, (), tuple(members), needed, count.answer, _list_dependent_members(count, at_risk)
             )
-            names = scopes.setdefault(meter, [])
-            names += filter(None, [service.contract or service.channel])
-    return tuple(meter._replace(scopes=tuple(dict.fromkeys(names))) for meter, names in scopes.items())
+            scopes.setdefault(meter, []).append(service)
+    return tuple(meter._replace(scopes=name_scopes(services)) for meter, services in scopes.items())
+
+
+def name_scopes(services: Sequence[Service]) -> tuple[str, ...]:
+    """Name the contracts and channels of services. Beside a contract, a channel is called a channel."""
+    prefix = "channel " if any(service.contract for service in services) else ""
+    names = (one.contract or prefix + one.channel for one in services if one.contract or one.channel)
+    return tuple(dict.fromkeys(names))
 
 
 def _list_nodes_at_risk(health: Health, nodes: Sequence[MarkedNode], places: Mapping[MapPlace, str]) -> set[LedgerNode]:

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 
 from bevel_tui.diagnosis.logs.log_lines import is_error, select_error_lines
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.findings import FindingDraft
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import ObjectRef
 
@@ -99,11 +99,11 @@ def _describe_error(
     is_terminal = error.times >= ATTEMPTS and not is_starting
     if error.silent:
         repeated = f" {error.times} times" if error.times > 1 else ""
-        cause = f"Job {job.name} finished{repeated} without creating {missing[0].kind} {missing[0].name}: {error.line}"
+        problem = f"Job {job.name} finished{repeated} without creating {missing[0].kind} {missing[0].name}"
     elif error.times > 1:
-        cause = f"Job {job.name} failed {error.times} times with the same error: {error.line}"
+        problem = f"Job {job.name} failed {error.times} times with the same error"
     else:
-        cause = f"Job {job.name} failed: {error.line}"
+        problem = f"Job {job.name} failed"
     advice = "Fix the error shown in the log, then deploy again. For details, run: "
     if not is_terminal:
         advice = "No action is needed yet, because the Job may succeed on its next attempt. For details, run: "
@@ -118,7 +118,8 @@ def _describe_error(
         namespace=job.namespace,
         kind="Job",
         name=job.name,
-        sentences=(cause,),
+        sentences=(f"{problem}: {error.line}",),
+        facts=Facts(problem=f"{problem}." if error.evidence else ""),
         evidence=tuple(line.strip() for line in error.evidence),
         remedies=(Remedy(advice) + kubectl(job.namespace, arguments),),
         terminal=is_terminal,

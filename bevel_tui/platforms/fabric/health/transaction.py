@@ -272,7 +272,7 @@ def _evaluate_reads(reports: Mapping[str, Sequence[str]], result: partial[CheckR
         return result(
             status="failed",
             code="ledger-lost-transaction",
-            summary=f"a transaction sent in {sender.cluster} could not be read from the peers of {', '.join(missing)}",
+            summary=f"a transaction sent in {sender.cluster} could not be read from the peers of {join_names(missing)}",
             remedy="Check whether these peers are behind in the channel (ledger-channels). If they are, check their logs for the cause.",
             evidence=tuple(evidence),
             facts=COMMITTED,
