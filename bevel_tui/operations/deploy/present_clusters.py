@@ -46,8 +46,10 @@ async def connect_present(network: Network, command: Command, kubeconfig: str | 
     selected = {one.cluster for one in network.organizations if one.managed and one.name not in command.left_alone}
     clusters, silent = await connect_responding(network, names & selected, kubeconfig, connect)
     try:
-        running = start_observation(network, clusters)
-        network, left_out = await evaluate(partial(operators.include_own, network), running, clusters)
+        left_out: tuple[str, ...] = ()
+        if not all(one.managed for one in network.organizations):  # the reading costs three round trips
+            running = start_observation(network, clusters)
+            network, left_out = await evaluate(partial(operators.include_own, network), running, clusters)
         others = list_own_clusters(network).difference(selected, command.forgotten)
         opened, unusable = await connect_each(network, others, kubeconfig, connect)
         clusters |= opened
