@@ -749,9 +749,13 @@ class MemoryPlan:
     steps: tuple[Step, ...]
     network_name: str = "supply"
     id: str = "plan-1"
+    platform: str = "besu"
 
     def critical_path(self) -> tuple[str, ...]:
         return ()
+
+    def step(self, name: str) -> Step:
+        return next(step for step in self.steps if step.id == name)
 
     def changed(self, step_id: str, **fields: Any) -> MemoryPlan:
         """The same plan with one step changed."""

@@ -38,6 +38,7 @@ class Context:
         self.decisions: dict[str, Any] = {}
         self.progress = Progress()
         self.plan = SimpleNamespace(network_name="net", steps=())
+        self.proposal = SimpleNamespace(command=SimpleNamespace(away=()))
         self.events: list[Any] = []
         self.emit = self.events.append
         namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "beta"}}

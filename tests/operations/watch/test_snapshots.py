@@ -453,7 +453,7 @@ def test_releases_with_records_elsewhere_are_installed() -> None:
     ]
 
 
-async def test_preset_with_undecided_domains_takes_the_recorded_ones(tmp_path: Path) -> None:
+async def test_watched_preset_takes_the_recorded_domains(tmp_path: Path) -> None:
     recorded = api.load("besu-two-clusters")
     clusters = [
         cluster.model_copy(update={"domain": address_names.make_placeholder(number, "sslip.io")})
@@ -463,12 +463,11 @@ async def test_preset_with_undecided_domains_takes_the_recorded_ones(tmp_path: P
     async def connect(*_: object) -> KubeClient:
         return await asyncio.Future()
 
-    for domains, preset in ((clusters, "undecided"), (list(recorded.clusters), "decided")):
+    for domains in (clusters, recorded.clusters):
         network = recorded.model_copy(update={"clusters": tuple(domains)})
         watching = Watching(WatchScope(networks=(network,), kubeconfig=str(tmp_path / "none"), connect=connect))
         others = [cluster.model_copy(update={"domain": f"{cluster.name}.example.org"}) for cluster in recorded.clusters]
         watching._add_found_networks({recorded.name: dump(recorded.model_copy(update={"clusters": tuple(others)}))}, {})
         seen = [cluster.domain for cluster in watching.networks()[0].clusters]
         await watching.__aexit__()
-        expected = others if preset == "undecided" else recorded.clusters
-        assert seen == [cluster.domain for cluster in expected]
+        assert seen == [cluster.domain for cluster in others]
