@@ -156,7 +156,9 @@ class IncidentTab(Horizontal):
             self._draw_side(row, is_cut=is_cut)
             lines += _indent(self._draw_recent_changes(Canvas(canvas.width, story.size.height - len(lines))))
         elif row.link.role != "cause" or not row.chain.roots:  # Enter shows the evidence for a cause
-            lines += _indent([(), *draw_evidence(row.chain, row.link, canvas, is_cut=is_cut)])
+            evidence = _indent([(), *draw_evidence(row.chain, row.link, canvas, is_cut=is_cut)])
+            if row.link.role != "cause" or len(lines) + len(evidence) <= story.size.height:
+                lines += evidence
         story.show(lines)
 
     def select_first_cause(self) -> None:
