@@ -52,7 +52,6 @@ NOT_HERE = {
     r"python -m bevel_tui\.diagnosis\.catalogue >": "for contributors; writes to the clone",
     r"kubectl .* delete statefulset besu-node": "a joined chain's downgrade: tests/sequences/test_besu_partners.py",
     r"kubectl .* configmap outage |bevel-tui status fabric-three": "three clusters: tests/faults/test_cluster_outages.py",
-    r"bevel-tui deploy .*(maker/orderer2|--forget-cluster north)": "a Fabric network on three clusters: tests/faults/orderers",
     r"git (diff|pull)": "needs a Git clone",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (

@@ -36,7 +36,12 @@ async def test_besu_moves_through_all_gateways_without_a_restart(clusters):
             await create_gateways(network, clusters.kubeconfig)
         events = await clusters.run(api.deploy, network)
         codes = {each.code for each in events if isinstance(each, Notice) and each.is_effect}
-        assert codes - {"data-deleted"} == {"gateway-moves", "access-widens"}  # the former gateway's objects go
+        one_way = {"permanent-change"} if gateway == "haproxy" else set()  # there is no way back to Ambassador
+        assert codes - {"data-deleted"} == {
+            "gateway-moves",
+            "access-widens",
+            *one_way,
+        }  # the former gateway's objects go
         order = [
             each.code if isinstance(each, Notice) else each.step
             for each in events

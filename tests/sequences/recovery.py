@@ -115,6 +115,7 @@ async def _repair_adopted_releases(operator: Operator, judge: Judge) -> None:
 
 def _accept_loss(advice: str, *, has_backup: bool) -> tuple[str, ...]:
     """The options with which a deployment goes on without what is lost. Raises ViolationError if a backup was not tried."""
+    advice = re.sub(r"from the preset(,| and) deploy with --allow-destructive \w+", "", advice)  # needs an edit first
     options = tuple(dict.fromkeys(re.findall(r"--allow-destructive [\w./-]*\w", advice)))
     if options and has_backup:
         raise ViolationError("no advice leads to a loss", ", ".join(options))
