@@ -17,7 +17,7 @@ from bevel_tui.platforms.fabric.patch_names import LEDGER_SEQUENCE, PRESENT_ENDO
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import Object
-from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.records.steps import EarlierForm, ReleaseStep
 
 ASKS_LEDGER = Correction(
     "chaincode-asks-ledger", "A chaincode's Jobs have a fixed sequence, and need every organization.", is_offered=False
@@ -49,15 +49,22 @@ def correct_job(step: ReleaseStep, definition: Definition, *, needs_objects: boo
     """Apply the correction to a chaincode's release. Unless it `needs_objects`, it already expects the corrected Job."""
     if step.chart not in _PATCHES:
         return step
-    values = step.values
+    form = _correct_form(EarlierForm(step.values, step.patches), step.chart, definition)
+    # a corrected Job that ran with Bevel's images must not run again when Fabric is upgraded
+    earlier = (*step.earlier, *(_correct_form(one, step.chart, definition) for one in step.earlier[:1]))
+    corrected = replace(step, values=form.values, patches=form.patches, earlier=earlier)
+    if needs_objects:
+        corrected = replace(corrected, expects=expected_objects(manifests(corrected)))
+    return mark_correction(ASKS_LEDGER, step, corrected)
+
+
+def _correct_form(form: EarlierForm, chart: str, definition: Definition) -> EarlierForm:
+    values: Mapping[str, Any] = form.values
     if "sequence" in values["chaincode"] and not definition.label.isdecimal():
         values = _set_sequence(values, definition.label)
     material = list(map(_tolerate_missing_endorser, values["global"]["material"]))
     values = {**values, "global": {**values["global"], "material": material}}
-    corrected = replace(step, values=values, patches=tuple(dict.fromkeys((*step.patches, *_PATCHES[step.chart]))))
-    if needs_objects:
-        corrected = replace(corrected, expects=expected_objects(manifests(corrected)))
-    return mark_correction(ASKS_LEDGER, step, corrected)
+    return EarlierForm(values, tuple(dict.fromkeys((*form.patches, *_PATCHES[chart]))), form.correction)
 
 
 def _tolerate_missing_endorser(source: Object) -> Object:
