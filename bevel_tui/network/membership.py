@@ -18,6 +18,9 @@ from bevel_tui.records.text.enumerations import join_names
 #: prefix of the consent name that lets an organization's listed nodes rejoin; the organization's name follows
 KEYS = "keys/"
 
+#: the key in `Effect.words` of a lost quorum's sentence without its advice, for a rule that has better advice
+LOST_QUORUM = "lost_quorum"
+
 
 def list_memberships(recorded_state: PermanentFacts, wanted: Network | None = None) -> list[Membership]:
     """Return the ledger's member lists during the change to `wanted`, or its current lists if `wanted` is None.
@@ -147,12 +150,12 @@ def _evaluate_departure(membership: Membership, absent: list[Member], leaving: l
     spare = len(membership.members) - len(absent) - membership.needed
     if spare < 0 and not any(member.is_recorded for member in (*membership.members, *membership.removed)):
         sentence = f"the {membership.role}s of {membership.service} include {join_names(departing)}, so it may lose its quorum; "
-        yield make_effect(membership.code, subject, sentence + membership.advice, "risk", membership.consent)
+        yield _describe_lost_quorum(membership, subject, sentence)
     elif spare < 0:
         sentence = f"without {join_names(departing)}, {membership.service} would stop permanently: "
-        sentence += _describe_remaining(membership, absent) + membership.advice
+        sentence += _describe_remaining(membership, absent)
         result = f"without {join_names(departing)}, {membership.service} has stopped permanently"
-        yield make_effect(membership.code, subject, sentence, "risk", membership.consent, result=result)
+        yield replace(_describe_lost_quorum(membership, subject, sentence), result=result)
     elif still_listed := [member for member in leaving if _stays_listed(membership, member)]:
         tolerance = f"its fault tolerance drops to {spare}" if spare else "it cannot tolerate another failure"
         sentence = (
@@ -160,6 +163,11 @@ def _evaluate_departure(membership: Membership, absent: list[Member], leaving: l
             f"{membership.role}s, so {tolerance}"
         )
         yield make_effect("member-stays-listed", subject, sentence, "warning")
+
+
+def _describe_lost_quorum(membership: Membership, subject: str, sentence: str) -> Effect:
+    effect = make_effect(membership.code, subject, sentence + membership.advice, "risk", membership.consent)
+    return replace(effect, words={LOST_QUORUM: sentence})
 
 
 def _stays_listed(membership: Membership, member: Member) -> bool:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.network.membership import list_memberships
+from bevel_tui.network.membership import LOST_QUORUM
 from bevel_tui.network.model import Organization
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.platforms.common.organizations import domain_of, founder
@@ -47,13 +47,12 @@ def _advise(proposal: Proposal, facts: PermanentFacts, lost: Mapping[str, Organi
     if effect.kind == "never" and moved:
         return replace(effect, code=CLUSTER_LOST, reason=_advise_on_move(facts, moved))
     forgotten = [name for name, one in lost.items() if one.cluster in proposal.command.forgotten]
-    for membership in list_memberships(facts, proposal.network) if effect.kind == "risk" and forgotten else ():
-        if effect.code == membership.code and effect.reason.endswith(membership.advice):
-            advice = (
-                f"keep {join_names(forgotten)} in the preset, and restore enough of them from backups into new clusters "
-                "(docs/backup.md)"
-            )
-            return replace(effect, reason=effect.reason.removesuffix(membership.advice) + advice)
+    if forgotten and LOST_QUORUM in effect.words:
+        advice = (
+            f"keep {join_names(forgotten)} in the preset, and restore enough of them from backups into new clusters "
+            "(docs/backup.md)"
+        )
+        return replace(effect, reason=effect.words[LOST_QUORUM] + advice)
     return effect
 
 
