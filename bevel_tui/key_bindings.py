@@ -72,7 +72,7 @@ _ADDED: dict[str, str] = {
     "dashboard.previous": "P", "dashboard.test": "ctrl+t", "dashboard.yaml": "Y",
     "ledger.find": "F", "ledger.fold": "z", "logs.container": "K", "logs.times": "T",
     "logs.tab-1": "1", "logs.tab-2": "2", "logs.tab-3": "3",
-    "organizations.add": "plus,insert", "organizations.remove": "minus,delete", "organizations.spread": "s",
+    "organizations.add": "plus,insert", "organizations.remove": "minus,delete", "organizations.spread": "V",
     "reach.again": "r", "reach.all": "v", "reach.problems": "u", "review.editor": "E", "run.practise": "X",
     "network.back-up": "B", "network.edit": "E", "run.back-up": "B", "run.edit": "E",
 }  # fmt: skip

@@ -29,7 +29,7 @@ AWAITING_HANDLERS = {
     "form": "on_more_toggled",
     "key_order": "action_act_like on_event",
     "organizations": "_edit_selected action_add action_move "
-    "action_remove action_tab on_form_completed on_mount on_tab_chosen",
+    "action_remove action_spread action_tab on_form_completed on_mount on_tab_chosen",
     "platform": "on_choice_changed",
     "settings": "action_edit on_click",
     "start": "on_unmount",

@@ -258,5 +258,5 @@ async def test_the_editor_spreads_the_orderers_with_one_key(monkeypatch, tmp_pat
     async with running(app, (120, 40)) as pilot:
         app.push_screen(create_step_screen("organizations", setup))
         await settle(pilot)
-        await press(pilot, "s")
+        await press(pilot, "V")
         assert [setup.draft.get(path) for path in paths] == [1, 1, 1]

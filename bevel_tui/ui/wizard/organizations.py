@@ -51,7 +51,7 @@ class OrganizationsScreen(StepScreen):
         Binding("minus,delete", "remove", "Remove", show=False, id="organizations.remove", tooltip="Remove the row under the cursor"),
         Binding("shift+up", "move(-1)", "Move up", id="organizations.earlier", tooltip="Move up. The first organization creates the ledger"),
         Binding("shift+down", "move(1)", "Move down", id="organizations.later", tooltip="Move down"),
-        Binding("s", "spread", "Spread", id="organizations.spread", tooltip="Spread the orderers or validators, so that any one cluster can be lost"),
+        Binding("V", "spread", "Spread", id="organizations.spread", tooltip="Spread the orderers or validators, so that any one cluster can be lost"),
         *(Binding(str(number), f"tab({number - 1})", show=False, id=f"organizations.table-{number}") for number in range(1, 5)),
     ]  # fmt: skip
 
