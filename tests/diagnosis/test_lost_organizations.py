@@ -76,9 +76,9 @@ def test_missing_gateway_of_a_lost_cluster_leads_to_restore() -> None:
     seen = snapshot(created=("alpha", "beta"))
     gateway = replace(step("gateway"), organization=None)
     network = replace(seen.networks[0], steps=(gateway, *seen.networks[0].steps))
-    found = next(one for one in findings(replace(seen, networks=(network,))) if one.namespace == "gateway-bes")
-    assert "alpha" in found.remedy and "beta" in found.remedy
-    assert "restore FILE" in str(found.command)
+    found = findings(replace(seen, networks=(network,)))
+    assert [one.namespace for one in found] == ["alpha-bes", "beta-bes"]
+    assert all("restore FILE" in str(one.command) for one in found)
 
 
 def test_removed_releases_with_keys_are_deployed_again() -> None:

@@ -37,6 +37,7 @@ FIRST_CAUSES = {
     # recorded without connection counts, so the lossy link is unknown
     "besu-packet-loss": "LEDGER-OUTAGE nodes supplychain/validator-1 supplychain/validator-2 carrier/validator-carrier-1 carrier/validator-carrier-2",
     "besu-untraced-proxy-header": "NET-ANSWER gateway west",
+    "fabric-two-faults.snapshot": "CHANGED gateway west",
     "fabric-untraced-wrong-port": "TLS-SERVED gateway west",
     "fabric-chaincode-on-other-machine": "LEDGER-REQUESTS nodes carrier/peer0",
     "besu-removed-peers": "NET-PARTITION link east>west west>east",

@@ -59,6 +59,7 @@ NOT_TYPED = {
     "LEDGER-MESH",  # its command is that of POD-HUNG
     "LEDGER-TURNS",  # tests/remedies/test_every_fault.py pastes its vote
     "LEDGER-CHANNEL",  # its command is a plain deployment
+    "CHANGES-PENDING",  # its command is a plain deployment: tests/operations/deploy/absence runs it
     "JOB-RESULT-GONE",  # tests/remedies/test_lost_objects.py follows its remedy
 }
 #: two networks share the work, by their defaults

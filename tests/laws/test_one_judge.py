@@ -77,7 +77,9 @@ def run_command(module, path):
 async def ask_check_and_stop_rule(world, clusters):
     network = world.shape.network
     plan = plan_network(world.network.document)
-    proposal = SimpleNamespace(network=network, plan=plan, new_state=None, former_state=None)
+    records = {"new_state": None, "former_state": None}
+    command = SimpleNamespace(silent=())
+    proposal = SimpleNamespace(network=network, reachable_network=network, command=command, plan=plan, **records)
     line = await ledger_health.check_ledger_health(proposal, clusters, (), print, 0.0)
     stops = NodeStops(network, plan.steps, clusters)
     voters = [node for node in world.quorum.parts if node.cluster in clusters]

@@ -93,9 +93,10 @@ def test_backup_of_a_cluster_that_missed_a_deployment_is_complete():
     assert missing_objects(edited, backup) == ()
 
 
-def test_pending_key_of_an_absent_organization_is_only_planned():
+def test_pending_key_of_an_absent_organization_is_not_expected():
     edited = make_network("fabric", **USER)
     proposal = deploy_world("fabric").propose(edited)
     state = replace(proposal.new_record, pending={"beta": ("peer0",)}, last_states={"beta": proposal.former_record})
     facts = build_network_facts(edited, dump(edited), to_data(state))
-    assert "Secret/beta-net/clerk-msp" in {key for step in facts.steps for key in step.unproven}
+    expected = {key for step in facts.steps for key in step.produces if key not in step.unproven}
+    assert ("Secret/beta-net/peer0-msp" in expected, "Secret/beta-net/clerk-msp" in expected) == (True, False)

@@ -10,6 +10,7 @@ expect:
   - west/carrier-net/allchannel
   - west/carrier-net/allchannel-update-2
   - west/carrier-net/allchannel-update-3
+  - west/carrier-net/allchannel-update-36727209
   - west/carrier-net/orderer-carrier-1
   - west/carrier-net/orderer-carrier-2
   change:

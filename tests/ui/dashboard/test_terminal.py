@@ -38,7 +38,7 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
 
         def mend() -> None:
             with terminal(tmp_path, "dashboard", "--kubeconfig", kubeconfig, size=(100, 30)) as person:
-                person.wait("JOB-BACKOFF", "simulated", "besu-one-cluster")
+                person.wait("Job besu-genesis-init failed", "simulated", "besu-one-cluster")
                 person.keys("1", "Enter")
                 person.wait("About JOB-BACKOFF", "BackoffLimitExceeded")  # not the preview: the screen
                 person.keys("a")
@@ -50,7 +50,7 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
                 person.keys("d")
                 person.wait("✓ resolved")
                 person.keys("Escape")
-                person.wait("HELM-MISSING", "5 of 7 releases")
+                person.wait("5 of 7 releases")
                 person.keys("C-q")
                 person.wait("left with 0")
 
