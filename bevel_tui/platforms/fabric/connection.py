@@ -31,7 +31,7 @@ def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[Pu
         profiles[organization.name] = _make_profile(network, endpoints, texts, organization)
         if any(endpoint.exposed for endpoint in endpoints):
             inner_endpoints = [_use_service(endpoint, organization.cluster) for endpoint in endpoints]
-            profiles[f"in-cluster/{organization.name}"] = _make_profile(network, inner_endpoints, texts, organization)
+            profiles[f"{organization.name}.in-cluster"] = _make_profile(network, inner_endpoints, texts, organization)
     return profiles
 
 

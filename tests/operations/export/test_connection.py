@@ -49,7 +49,7 @@ def test_profiles_name_every_node_and_carry_certificates() -> None:
     places = find_places(network, plan)
     made = render_files(network, plan, dict.fromkeys(places, PEM))
     names = {"carrier.json", "carrier.yaml", "supplychain.json", "supplychain.yaml"}
-    assert set(made) == names | {f"in-cluster/{name}" for name in names}
+    assert set(made) == names | {name.replace(".", ".in-cluster.") for name in names}
     profile = json.loads(made["carrier.json"])
     assert yaml.safe_load(made["carrier.yaml"]) == profile
     own = profile["organizations"]["carrier"]
@@ -70,7 +70,7 @@ def test_profiles_name_every_node_and_carry_certificates() -> None:
 
 def test_profile_for_pods_uses_the_services_of_its_own_cluster() -> None:
     network = load("fabric-two-clusters")
-    profile = json.loads(render_files(network, build(network), {})["in-cluster/carrier.json"])
+    profile = json.loads(render_files(network, build(network), {})["carrier.in-cluster.json"])
     (peer,) = profile["peers"].values()
     assert peer["url"] == "grpcs://peer0.carrier-net:7051"
     assert peer["grpcOptions"]["hostnameOverride"] == "peer0.carrier-net.west.example.test"
