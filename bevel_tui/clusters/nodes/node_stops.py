@@ -232,6 +232,8 @@ class NodeStops:
         """
         names = {service.name for service in self._list_services(node)}
         services = [service for service in remaining if service.name in names]
+        # The run has changed the voters by now. The former ones would look halted, and be watched for over a minute.
+        self._services = list(dict.fromkeys((*services, *self._services)))
         read_quorums = partial(self._read_removal_quorums, node, services)
         async for report in self._wait(node, read_quorums, stop_rule.find_shortfall_after_removal, lambda: None):
             yield report
