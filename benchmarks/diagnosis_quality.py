@@ -32,7 +32,7 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from bevel_tui.diagnosis.diagnose import diagnose  # noqa: E402
-from bevel_tui.records.snapshot_file import from_tree  # noqa: E402
+from bevel_tui.diagnosis.snapshot_file import from_tree  # noqa: E402
 from tests.diagnosis import broken_networks  # noqa: E402
 from tests.diagnosis.fixture_files import FILES, read  # noqa: E402
 from tests.diagnosis.reported import KNOWN, Reported, evaluate  # noqa: E402

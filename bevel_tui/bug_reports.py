@@ -42,7 +42,7 @@ _background_bugs: set[BugReport] = set()
 
 def report_bug(error: BaseException) -> BugReport:
     """Save the masked traceback of `error`, and return the report that the caller has to show."""
-    from bevel_tui.records.masking.known_secrets import mask_secrets
+    from bevel_tui.masking.known_secrets import mask_secrets
 
     text = mask_secrets("".join(traceback.format_exception(error)))
     log.debug("Unexpected exception\n%s", text.rstrip())
@@ -66,7 +66,7 @@ def _save_traceback(error: BaseException, text: str) -> Path:
     """
     import platform
 
-    from bevel_tui.records.text.text_files import replace_file
+    from bevel_tui.text.text_files import replace_file
 
     innermost = [(frame.filename, frame.lineno) for frame in traceback.extract_tb(error.__traceback__, limit=-3)]
     checksum = zlib.crc32(f"{type(error)} {innermost}".encode(errors="replace"))

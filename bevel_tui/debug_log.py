@@ -49,7 +49,7 @@ class _MaskingHandler(logging.Handler):
         self.file: TextIO | None = None
 
     def emit(self, record: logging.LogRecord) -> None:
-        from bevel_tui.records.masking.known_secrets import mask_secrets
+        from bevel_tui.masking.known_secrets import mask_secrets
 
         with contextlib.suppress(OSError, ValueError):  # a full disk or a closed stream must not fail the command
             print(mask_secrets(self.format(record)), file=self.file or sys.stderr, flush=True)

@@ -19,9 +19,10 @@ from bevel_tui import locations
 from bevel_tui.key_bindings import ACTIONS, collide, complete_keymap, is_key, normalize_key
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import Model, Text
-from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, format_path, printable
-from bevel_tui.records.text import spelling_suggestions, text_files
-from bevel_tui.records.text.strict_yaml_parser import YamlSyntaxError, read
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, format_path
+from bevel_tui.strict_yaml_parser import YamlSyntaxError, read
+from bevel_tui.text import spelling_suggestions, text_files
+from bevel_tui.text.printable import printable
 
 
 class Settings(Model):

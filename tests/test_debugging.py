@@ -20,11 +20,11 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.debug_log import enable_debug_log
+from bevel_tui.masking import known_secrets
 from bevel_tui.operations.deploy import entry_points
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.run.task_scheduler import Task, execute
 from bevel_tui.operations.watch.watch import WatchScope, take_snapshot
-from bevel_tui.records.masking import known_secrets
 from bevel_tui.records.steps import SecretValue
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.ui.app import BevelApp

@@ -16,7 +16,7 @@ from bevel_tui.platforms.ethereum.genesis_file import GenesisFile
 from bevel_tui.records.commands import CommandAccess, ShellCommand
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import SecretValue
-from bevel_tui.records.text.shell import helm, kubectl
+from bevel_tui.text.shell import helm, kubectl
 from tests.platforms.besu_partners import make_genesis
 
 

@@ -14,11 +14,11 @@ from pathlib import Path
 
 import yaml
 
+from bevel_tui.charts.chart_files import digest
 from bevel_tui.clusters.helm.bevel_release import PINS_FILE
 from bevel_tui.clusters.helm.chart_archive import ArchiveSource, unpack
 from bevel_tui.gateways.chart_versions import CHARTS
 from bevel_tui.plan.chart_manifests import behaviours
-from bevel_tui.records.chart_files import digest
 
 TAG = "v1.3.0"
 ARCHIVES = "https://github.com/hyperledger-bevel/bevel/archive"

@@ -26,11 +26,11 @@ sys.path.insert(0, str(ROOT))
 
 import yaml  # noqa: E402
 
+from bevel_tui.charts.chart_files import digest  # noqa: E402
 from bevel_tui.clusters.helm.chart_sources import ChartLocator  # noqa: E402
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts  # noqa: E402
 from bevel_tui.network.model import ChartSource  # noqa: E402
 from bevel_tui.plan.chart_manifests import manifests  # noqa: E402
-from bevel_tui.records.chart_files import digest  # noqa: E402
 from bevel_tui.records.errors import BevelError  # noqa: E402
 from bevel_tui.records.steps import ReleaseStep  # noqa: E402
 from tests.charts import credential_checks, rendering, shipped_presets  # noqa: E402

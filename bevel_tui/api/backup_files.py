@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Literal
 from bevel_tui.api import backup as steps
 from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation

@@ -135,7 +135,7 @@ def timeline(before: Snapshot, after: Snapshot) -> tuple[Moment, ...]:
 
 def load_snapshot(path: Path) -> Snapshot:
     """Load a snapshot from a JSON, gzipped JSON or YAML file. Raises BevelError(snapshot-unreadable)."""
-    from bevel_tui.records.snapshot_file import load
+    from bevel_tui.diagnosis.snapshot_file import load
 
     return load(path)
 
@@ -145,7 +145,7 @@ def save_snapshot(snapshot: Snapshot, path: Path) -> None:
 
     The file is gzipped if its name ends in .gz. Raises OSError.
     """
-    from bevel_tui.records.snapshot_file import save
+    from bevel_tui.diagnosis.snapshot_file import save
 
     save(snapshot, path)
 

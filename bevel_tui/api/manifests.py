@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 
 def find_release(network: Network, name: str) -> ReleaseStep:
     """Find a release by ``RELEASE``, ``ORGANIZATION/RELEASE`` or step ID. Raises BevelError(usage)."""
-    from bevel_tui.records.preset_problem import printable
     from bevel_tui.records.steps import ReleaseStep
+    from bevel_tui.text.printable import printable
 
     releases = [step for step in plan(network).steps if isinstance(step, ReleaseStep)]
     matches = [step for step in releases if name in (step.id, step.release, _format_release_name(step))]
@@ -50,8 +50,8 @@ async def render_manifests(
     """
     from bevel_tui.clusters.helm.choose_driver import choose
     from bevel_tui.clusters.helm.render_release import render_release
+    from bevel_tui.masking.object_masking import mask_object
     from bevel_tui.plan.route_chart import name_listeners
-    from bevel_tui.records.masking.object_masking import mask_object
 
     step = name_listeners(step, lambda need: f"{{gateway: listener on port {need.port}}}")
     charts = open_charts(network, options, progress)

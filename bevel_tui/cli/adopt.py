@@ -74,7 +74,7 @@ def report_adoption(found: Adopted, output: Path | None, kubeconfig: str | None)
     """Yield the lines of a report on what was found, which settings are unknown, and what to do next."""
     from bevel_tui.operations.adopt.preset_text import describe_managers
     from bevel_tui.platforms.registry import platform
-    from bevel_tui.records.text.shell import quoted
+    from bevel_tui.text.shell import quoted
 
     network = found.network
     record = platform(network.platform.type)

@@ -17,7 +17,7 @@ from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.output.addresses import list_main_addresses
 from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

@@ -212,7 +212,7 @@ def _read_call(given: dict[str, Any]) -> ContractCall:
 
 
 def _read_transient(entry: str) -> tuple[str, bytes]:
-    from bevel_tui.records.text import text_files
+    from bevel_tui.text import text_files
 
     key, separator, value = entry.partition("=")
     if not (key and separator):

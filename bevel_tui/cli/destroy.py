@@ -17,7 +17,7 @@ from bevel_tui.cli.common.effects_prompt import needs_new_consent
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

@@ -14,8 +14,8 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.errors import BevelError, Code, ExitCode
-from bevel_tui.records.text.shell import quoted
 from bevel_tui.tasks import run_blocking
+from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.records.findings import Diagnosis

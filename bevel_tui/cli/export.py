@@ -13,8 +13,8 @@ from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import require_new_file, write_output
 from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text import address_names
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text import address_names
+from bevel_tui.text.enumerations import join_names
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

@@ -124,7 +124,7 @@ def show_bundle(preset: str | None, bundle: Path) -> None:
 
 
 def _describe_bundle(bundle: Bundle, *, values: bool = False) -> list[str]:
-    from bevel_tui.records.preset_problem import printable
+    from bevel_tui.text.printable import printable
 
     lines = [
         f"Handoff bundle for network {printable(bundle.network)} ({printable(bundle.platform)})",

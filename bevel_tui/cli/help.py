@@ -8,7 +8,7 @@ import click
 
 from bevel_tui.cli.common.command_names import SHOWS_ALL
 from bevel_tui.records.errors import EXIT, REMEDY, BevelError, Code
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 @click.command(hidden=True)

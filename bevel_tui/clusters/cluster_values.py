@@ -19,7 +19,7 @@ from bevel_tui.plan.object_values import resolve_object_values
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, find_placeholders
-from bevel_tui.records.trees import map_leaves
+from bevel_tui.text.json_trees import map_leaves
 
 ADDRESSES = frozenset({"gateway-address", "node-address"})
 #: looks up the address that a `ClusterFact` refers to, which may be in another cluster

@@ -22,8 +22,8 @@ from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_outcomes
+from bevel_tui.text.enumerations import join_names
 
 #: connects to a context, given its name and a kubeconfig path (None for the default files)
 Connect = Callable[[str, str | None], Awaitable[ClusterClient]]

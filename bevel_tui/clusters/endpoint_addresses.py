@@ -14,14 +14,14 @@ from dataclasses import replace
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.step_queries import find_gateway
 from bevel_tui.reachability.gateway_addresses import choose_addresses
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import JsonView, KubeObject
 from bevel_tui.records.steps import AddressStep, ClusterFact, Endpoint, ObjectRef, Recorded
-from bevel_tui.records.text.address_names import is_ipv4
+from bevel_tui.text.address_names import is_ipv4
 
 ADDRESS_REMEDY = "Set the cluster's static IPv4 address in the preset: clusters[].public_ip."
 

@@ -11,10 +11,10 @@ from contextlib import AbstractAsyncContextManager
 from pathlib import Path
 from typing import Any, Protocol
 
+from bevel_tui.charts.located_chart import LocatedChart
 from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.kube.client import Change, Objects, PatchType, Propagation
 from bevel_tui.clusters.kube.exec_streams import ExecStream
-from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 

@@ -23,9 +23,10 @@ from bevel_tui.clusters.mesh_sidecars import adapt_job_to_mesh
 from bevel_tui.clusters.survey.permissions import find_missing_permissions
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.diagnosis.relations import autoscaling
+from bevel_tui.kubernetes_objects.readiness import State, evaluate_readiness, has_exited_successfully
+from bevel_tui.kubernetes_objects.restricted_job import KEPT
 from bevel_tui.plan.observed.rbac import describe_needs, list_job_permissions
 from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.kubernetes.readiness import State, evaluate_readiness, has_exited_successfully
 from bevel_tui.records.labels import NETWORK
 from bevel_tui.records.objects import (
     KubeEvent,
@@ -35,10 +36,9 @@ from bevel_tui.records.objects import (
     Workload,
 )
 from bevel_tui.records.problem import Problem, ProblemError
-from bevel_tui.records.restricted_job import KEPT
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import run_tasks
+from bevel_tui.text.shell import kubectl
 
 #: values of `Problem.code`: the user or pod was denied, the pod cannot run, or the pod timed out
 DENIED = "job-denied"

@@ -16,7 +16,7 @@ from pydantic import BaseModel, ValidationError
 from bevel_tui import locations
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network
-from bevel_tui.records.text import text_files
+from bevel_tui.text import text_files
 
 EngineName = Literal["docker", "podman"]
 

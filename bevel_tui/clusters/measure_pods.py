@@ -21,8 +21,8 @@ from bevel_tui.records.measurements import MachineState, Measurements, ResourceU
 from bevel_tui.records.objects import JsonView, KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.quantities import number
 from bevel_tui.tasks import gather_all
+from bevel_tui.text.quantities import number
 
 #: timeout for each of the two rounds of requests; the kubelet on a dead machine never responds
 _TIMEOUT_SECONDS = 2.5

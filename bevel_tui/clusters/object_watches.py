@@ -15,7 +15,7 @@ from bevel_tui.bug_reports import report_task_failure
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.stop_pause_retry import limit_time
-from bevel_tui.records.kubernetes.readiness import API_VERSION
+from bevel_tui.kubernetes_objects.readiness import API_VERSION
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, MutableObject, Object
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.tasks import gather_all, gather_or_stop, stop_tasks

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.jobs import LATE, JobFailed, StartedJob, name_job, require_job_permissions, start_job
+from bevel_tui.kubernetes_objects.restricted_job import SCRATCH, restricted_job
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.pod_commands import UNFINISHED, PodCommand, PodOutput
@@ -14,7 +15,6 @@ from bevel_tui.reachability.probe_pod.job import ROLE, START
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.restricted_job import SCRATCH, restricted_job
 
 #: extra seconds on the Job's deadline, so that our own wait times out first and can report the reason
 _GRACE = 15

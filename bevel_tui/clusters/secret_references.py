@@ -14,11 +14,11 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from bevel_tui.locations import expand_home
+from bevel_tui.masking.known_secrets import register_secret
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.masking.known_secrets import register_secret
 from bevel_tui.records.steps import DnsStep, KeysStep, ReleaseStep, SecretStep, SecretValue, Step, find_placeholders
-from bevel_tui.records.text import text_files
-from bevel_tui.records.trees import map_leaves
+from bevel_tui.text import text_files
+from bevel_tui.text.json_trees import map_leaves
 
 #: maximum size of a secret file in bytes, which is the size limit of a Kubernetes object
 MAX_SIZE = text_files.MIB

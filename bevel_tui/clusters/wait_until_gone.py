@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Literal
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.records.kubernetes.readiness import is_being_deleted
+from bevel_tui.kubernetes_objects.readiness import is_being_deleted
 from bevel_tui.records.objects import Object, Pod
 from bevel_tui.records.steps import ObjectRef
 

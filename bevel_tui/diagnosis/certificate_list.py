@@ -10,11 +10,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
+from bevel_tui.diagnosis.certificate import Certificate
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.platforms.common.module_protocols import Certificates
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.certificate import Certificate
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot
 

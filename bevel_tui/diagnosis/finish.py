@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.diagnosis.refused_deployments import account_for_refusals
+from bevel_tui.masking.redaction import mask_text, may_contain_secret
 from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.findings import Finding, FindingDraft
-from bevel_tui.records.masking.redaction import mask_text, may_contain_secret
 from bevel_tui.records.snapshot import Snapshot
 
 

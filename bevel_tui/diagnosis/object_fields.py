@@ -8,7 +8,7 @@ from typing import Literal, overload
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes, shorten_line
-from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
+from bevel_tui.kubernetes_objects.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import (
     ContainerSpec,
     ContainerStatus,

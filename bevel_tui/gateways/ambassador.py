@@ -15,6 +15,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.charts.corrections import Correction, mark_correction
+from bevel_tui.charts.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
 from bevel_tui.gateways import expected_ambassador_objects
 from bevel_tui.gateways.chart_versions import EDGE_STACK, EDGE_STACK_CRDS, EMISSARY, EMISSARY_CRDS, GatewayChart
 from bevel_tui.gateways.common import (
@@ -34,9 +36,7 @@ from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common import manifest_builders
 from bevel_tui.platforms.common.shared_chart_values import placement_values
 from bevel_tui.platforms.common.step_ids import gateway_crds_id, gateway_ready_id, release_id
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
 from bevel_tui.records.pods import RoleSettings
 from bevel_tui.records.steps import EarlierForm, Endpoint, ObjectRef, ReleaseStep, Step
 

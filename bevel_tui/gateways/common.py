@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from bevel_tui.charts.pod_behaviour import ChartBehaviour
 from bevel_tui.gateways.chart_versions import GatewayChart
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, has_aws_scheme, is_missing_aws_internal
@@ -19,7 +20,6 @@ from bevel_tui.reachability.gateway_addresses import is_ip
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, TARGETS
 from bevel_tui.records.gateways.node_ports import choose_node_port, map_node_ports
 from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import (
     AddressStep,
     DnsStep,

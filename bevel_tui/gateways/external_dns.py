@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bevel_tui.charts.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
 from bevel_tui.gateways.chart_versions import EXTERNAL_DNS_CHART
 from bevel_tui.gateways.common import exposed_endpoints, finish_step, namespace_step, release_step
 from bevel_tui.gateways.manifest_builders import add_placement, cluster_role
@@ -27,7 +28,6 @@ from bevel_tui.platforms.common.shared_chart_values import placement_values
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.records.gateways.external_dns_annotations import CREDENTIAL_KEYS
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
 from bevel_tui.records.steps import Endpoint, ReleaseStep, Step
 
 NAMESPACE = RELEASE = NAME = "external-dns"

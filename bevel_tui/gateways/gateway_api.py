@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
+from bevel_tui.charts.pod_behaviour import ChartBehaviour
 from bevel_tui.gateways.common import GatewayDescription, exposed_endpoints, plan_address_and_dns
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.manifest_builders import meta
@@ -15,7 +16,6 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP, GATEWAYS
 from bevel_tui.records.gateways.route_needs import REQUEST_TIMEOUT, RouteNeed, choose_kind
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import AddressStep, Endpoint, ObjectRef, ReleaseStep, Step
 
 behaviours: dict[str, ChartBehaviour] = {}

@@ -10,6 +10,8 @@ import copy
 from collections.abc import Container, Sequence
 from dataclasses import replace
 
+from bevel_tui.charts.corrections import Correction, mark_correction
+from bevel_tui.charts.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
 from bevel_tui.gateways.chart_versions import CURRENT_HAPROXY, HAPROXY, GatewayChart
 from bevel_tui.gateways.common import (
     READINESS_PROBE,
@@ -42,11 +44,9 @@ from bevel_tui.platforms.common.manifest_builders import (
 )
 from bevel_tui.platforms.common.shared_chart_values import placement_values
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.gateways.route_needs import REQUEST_TIMEOUT, RouteNeed
 from bevel_tui.records.gateways.routes import HAPROXY_PREFIX
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour, ServedPort, describe_pods, server_container
 from bevel_tui.records.steps import EarlierForm, Endpoint, ObjectRef, ReleaseStep, Step
 
 NAMESPACE = "ingress-controller"

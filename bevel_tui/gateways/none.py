@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from bevel_tui.charts.pod_behaviour import ChartBehaviour
 from bevel_tui.gateways.common import GatewayDescription
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import Endpoint, ReleaseStep, Step
 
 behaviours: dict[str, ChartBehaviour] = {}

@@ -9,11 +9,11 @@ from collections.abc import Mapping, Sequence
 from importlib import import_module
 from typing import Protocol, cast
 
+from bevel_tui.charts.pod_behaviour import ChartBehaviour
 from bevel_tui.gateways.common import GatewayDescription
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.records.gateways.route_needs import RouteNeed
 from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import Endpoint, ReleaseStep, Step
 
 MODULES = {

@@ -18,10 +18,10 @@ from collections import Counter, deque
 from collections.abc import Container, Mapping
 from dataclasses import dataclass, field, replace
 
+from bevel_tui.network.time_left import TimeLeft, describe_time_left
 from bevel_tui.platforms.common.checks import LedgerRebuild
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.events import NodeProgress
-from bevel_tui.records.time_left import TimeLeft, describe_time_left
 
 #: How long a node may go without a block. A Fabric peer waits a minute for each block whose private data is missing.
 STALL_SECONDS = 180.0

@@ -8,7 +8,7 @@ from typing import Any
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.text.address_names import is_example
+from bevel_tui.text.address_names import is_example
 
 
 def set_domains(document: Any, domains: Iterable[str]) -> Any:

@@ -14,7 +14,7 @@ from bevel_tui.network.services import list_ledger_nodes, list_private_stores, l
 from bevel_tui.network.stop_rule import is_stoppable, list_paused_services
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names, sort_names
+from bevel_tui.text.enumerations import join_names, sort_names
 
 #: number of nodes or services that a message lists by name
 _MAX_NAMES = 3

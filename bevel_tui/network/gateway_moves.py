@@ -15,7 +15,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, format_value
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Cluster, Network
-from bevel_tui.records.text import address_names
+from bevel_tui.text import address_names
 
 
 def is_gateway_move(former: Network, wanted: Network) -> bool:

@@ -20,12 +20,13 @@ from bevel_tui.network import foreign_files, rules, shipped, validation_messages
 from bevel_tui.network.defaults import assume_running
 from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.model import API_VERSION, Network
-from bevel_tui.records import partner_file
+from bevel_tui.platforms.common import partner_file
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path, printable
-from bevel_tui.records.text import spelling_suggestions, text_files
-from bevel_tui.records.text.shell import quoted
-from bevel_tui.records.text.strict_yaml_parser import Tree, YamlSyntaxError, read
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
+from bevel_tui.strict_yaml_parser import Tree, YamlSyntaxError, read
+from bevel_tui.text import spelling_suggestions, text_files
+from bevel_tui.text.printable import printable
+from bevel_tui.text.shell import quoted
 
 #: in bytes; even the largest realistic preset is only tens of kilobytes
 MAX_SIZE = 1 << 20

@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: prefix of the consent name that lets an organization's listed nodes rejoin; the organization's name follows
 KEYS = "keys/"

@@ -12,7 +12,7 @@ from typing import Literal
 
 from bevel_tui.platforms.common.versions.data_versions import ImageChange, compare_images
 from bevel_tui.records.effects import Effect, Fact, make_effect
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the ``--allow-destructive`` value that lets an older version open newer data
 VERSION = "version"

@@ -14,7 +14,7 @@ from bevel_tui.network.services import list_services
 from bevel_tui.network.surviving_layout import describe_layout, find_surviving_layout
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.open_items import OpenAction, OpenItem
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def list_open_items(network: Network, backed_up: Collection[str], *, is_local: bool = False) -> tuple[OpenItem, ...]:

@@ -12,7 +12,7 @@ from dataclasses import replace
 from bevel_tui.network.membership import list_memberships
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect, Fact
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the values of `Effect.code`
 OUTSIDE_VALIDATORS = "outside-validators"

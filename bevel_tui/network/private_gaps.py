@@ -11,7 +11,7 @@ from typing import Literal
 
 from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateStore, PrivateWrite
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: ``pending``: another holder has the data. ``unconfirmed``: a holder that may have it could not be queried
 Fate = Literal["lost", "pending", "unconfirmed"]

@@ -11,7 +11,7 @@ from collections.abc import Container, Iterable, Mapping
 from bevel_tui.network.model import Network
 from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text import address_names
+from bevel_tui.text import address_names
 
 
 def has_example_domains(network: Network) -> bool:

@@ -15,7 +15,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.common import service_names
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.network import BEVEL_DEFAULTS
-from bevel_tui.records.text.strict_yaml_parser import scalar
+from bevel_tui.strict_yaml_parser import scalar
 
 #: header used when there is no schema, since editors report an error if the schema file does not exist
 HEADER = "# A network for bevel-tui. To validate this file in your editor, run: bevel-tui schema > preset.schema.json"

@@ -20,7 +20,7 @@ from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: - ``cut-off``: the node runs, but the others work without it.
 #: - ``missing-turns``, ``behind``, ``inactive``: the node runs, but does not take part for this or another reason.

@@ -18,7 +18,7 @@ from bevel_tui.network.services import list_services
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 _MAX_PER_CLUSTER = 3
 

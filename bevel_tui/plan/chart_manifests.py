@@ -10,6 +10,7 @@ from functools import cache
 from types import MappingProxyType
 from typing import TYPE_CHECKING
 
+from bevel_tui.charts.pod_behaviour import ChartBehaviour
 from bevel_tui.gateways import registry
 from bevel_tui.plan import policy_chart, route_chart
 from bevel_tui.platforms.common import container_changes
@@ -20,7 +21,6 @@ from bevel_tui.platforms.common.vault_binding import EXISTING_BINDING
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, with_cluster_class
 from bevel_tui.platforms.registry import list_used_first
 from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import ChartOrigin, ReleaseStep
 
 if TYPE_CHECKING:

@@ -11,9 +11,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
+from bevel_tui.charts.corrections import mark_revision
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING
 from bevel_tui.platforms.patch_catalogue import find_patch
-from bevel_tui.records.corrections import mark_revision
 from bevel_tui.records.steps import Correction, ReleaseStep
 
 #: revision numbers by patch or correction name

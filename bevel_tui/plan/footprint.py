@@ -20,7 +20,7 @@ from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, WORKLOADS, has_h
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import Workload
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.quantities import quantity
+from bevel_tui.text.quantities import quantity
 
 #: kinds that can be counted without rendering their manifests. Most releases in a large plan contain only these
 _COUNTED_BY_KIND = frozenset({"ConfigMap", "Job", "Role", "RoleBinding", "Secret", "ServiceAccount"})

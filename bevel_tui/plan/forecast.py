@@ -16,7 +16,7 @@ from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.quantities import quantity
+from bevel_tui.text.quantities import quantity
 
 _CLAIM = "PersistentVolumeClaim"
 

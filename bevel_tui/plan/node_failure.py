@@ -14,8 +14,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from bevel_tui.charts.corrections import Correction, mark_correction
 from bevel_tui.platforms.common.pod_policy import NODE_ROLE, extend_policy, read_policy
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.pods import Role
 from bevel_tui.records.steps import ReleaseStep

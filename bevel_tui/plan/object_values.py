@@ -17,7 +17,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.remedy import Remedy, StepDataError
 from bevel_tui.records.steps import ObjectRef, ObjectValue, find_placeholders
-from bevel_tui.records.trees import map_leaves
+from bevel_tui.text.json_trees import map_leaves
 
 
 def resolve_object_values(tree: object, get: Callable[[ObjectRef], Object | None]) -> Any:

@@ -20,7 +20,7 @@ from typing import Literal
 
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ReleaseStep, Step, find_placeholders
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 Crossing = Literal["export", "import"]
 

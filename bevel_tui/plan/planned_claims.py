@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.records.text.quantities import quantity
+from bevel_tui.text.quantities import quantity
 
 
 @dataclass(frozen=True, slots=True)

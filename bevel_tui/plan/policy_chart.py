@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.charts.corrections import Correction, mark_correction
+from bevel_tui.charts.pod_behaviour import describe_pods
 from bevel_tui.plan.node_failure import SERVER_LABEL
 from bevel_tui.plan.pod_settings import is_enabled
 from bevel_tui.plan.step_queries import list_rendered, select_releases
@@ -20,11 +22,9 @@ from bevel_tui.platforms.common.pod_policy import NODE_ROLE
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.common.step_ids import namespace_id
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.events import ALL_NAMESPACES
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import NAMESPACE_LABEL, JsonView, Object
-from bevel_tui.records.pod_behaviour import describe_pods
 from bevel_tui.records.pods import ServiceMesh
 from bevel_tui.records.steps import AddressStep, Endpoint, ReleaseStep, Step
 

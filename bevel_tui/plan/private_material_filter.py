@@ -19,7 +19,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.remedy import Remedy, StepDataError
 from bevel_tui.records.steps import HandoffStep
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 _PEM = re.compile(rb"-----BEGIN [A-Z0-9 ]*PRIVATE KEY")
 #: a secp256k1 node key in the format of Besu and Quorum: 32 bytes in hexadecimal and nothing else

@@ -27,7 +27,7 @@ from bevel_tui.records.steps import (
     SecretStep,
     Step,
 )
-from bevel_tui.records.text import address_names
+from bevel_tui.text import address_names
 
 WIDTH = 80
 CRITICAL = "*"

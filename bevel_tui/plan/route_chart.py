@@ -11,6 +11,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import asdict, replace
 
+from bevel_tui.charts.corrections import Correction, mark_correction
+from bevel_tui.charts.pod_behaviour import describe_pods
 from bevel_tui.gateways.common import exposed_endpoints, without_dns_names
 from bevel_tui.gateways.registry import load_route_writer
 from bevel_tui.plan import policy_chart
@@ -20,11 +22,9 @@ from bevel_tui.platforms.common import manifest_builders, release_steps
 from bevel_tui.platforms.common.patches.routes import NO_CHART_ROUTES, is_chart_route
 from bevel_tui.platforms.common.step_ids import gateway_ready_id, namespace_id, release_id
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.gateways.route_needs import RouteNeed
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import describe_pods
 from bevel_tui.records.steps import AddressStep, DnsStep, ReleaseStep, Step
 
 NAME = "ledger-routes"

@@ -11,6 +11,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
+from bevel_tui.charts.pod_behaviour import ChartBehaviour
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import Ports, identify_release, name_account, namespace_of, place_release
@@ -19,7 +20,6 @@ from bevel_tui.platforms.common.service_names import choose_service_suffix
 from bevel_tui.platforms.names_and_ports import p2p_ports
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep, Step
 
 

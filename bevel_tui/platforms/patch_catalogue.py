@@ -6,9 +6,9 @@ from functools import cache
 from importlib import import_module
 from pathlib import Path
 
+from bevel_tui.charts.patches import Patch
 from bevel_tui.platforms.folders import FOLDERS
 from bevel_tui.platforms.registry import list_used_first
-from bevel_tui.records.patches import Patch
 
 _ROOT = Path(__file__).parent
 #: the patches loaded so far, keyed by the names that release steps use

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from bevel_tui.records.commands import ANY_PRESET, CommandAccess, ShellCommand
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.text.shell import SHELL_WORD
+from bevel_tui.text.shell import SHELL_WORD
 
 #: a result of `shell.quoted`, without the punctuation of the sentence around it
 _VALUE = r"""(?:[\w./:=+%@-]*[\w/]|(?:'[^']*'|"[^"$`\\]*")+)"""

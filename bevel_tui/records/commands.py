@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from typing import Literal, NamedTuple, get_args
 
 from bevel_tui.locations import find_local_kubeconfig
-from bevel_tui.records.text import shell
+from bevel_tui.text import shell
 
 #: the effects that a command can have on a cluster, from least to most severe
 CommandEffect = Literal["reads", "restarts", "changes", "destroys"]

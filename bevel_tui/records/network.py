@@ -27,7 +27,7 @@ from pydantic import (
 
 from bevel_tui.records.fields import DnsMode, DnsName, IPv4, Model, Name, SecretRef, Subject, Text
 from bevel_tui.records.pods import Pods, PodSettings, Role, RoleSettings, Toleration, combine_settings
-from bevel_tui.records.text import address_names
+from bevel_tui.text import address_names
 
 GatewayName = Literal["haproxy", "ambassador", "gateway-api", "istio", "none"]
 

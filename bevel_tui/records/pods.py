@@ -16,8 +16,8 @@ from typing import Annotated, Any, Literal
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
 from bevel_tui.records.fields import Model, Name, Text
-from bevel_tui.records.text.quantities import number, quantity
 from bevel_tui.records.variables import Variables
+from bevel_tui.text.quantities import number, quantity
 
 Size = Literal["production", "small"]
 

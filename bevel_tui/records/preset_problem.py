@@ -6,6 +6,8 @@ import re
 from dataclasses import dataclass
 from typing import Literal
 
+from bevel_tui.text.printable import printable
+
 #: a location in the document, as keys and list indexes
 YamlPath = tuple[str | int, ...]
 
@@ -50,13 +52,3 @@ def format_path(path: YamlPath) -> str:
         else:
             text += f'["{printable(part)}"]'
     return text or "(document)"
-
-
-def printable(text: str, limit: int = 60) -> str:
-    """Make text from a preset safe for a terminal, by truncating it to `limit` characters and escaping control
-    characters.
-    """
-    shortened = text if len(text) <= limit else f"{text[: limit - 1]}…"
-    if shortened.isprintable():
-        return shortened
-    return "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in shortened)

@@ -381,7 +381,7 @@ class Correction:
 
 @dataclass(frozen=True, slots=True)
 class MarkedChange:
-    """The changes that a correction made to one step (see `records.corrections`)."""
+    """The changes that a correction made to one step (see `charts.corrections`)."""
 
     correction: Correction
     has_effect: bool

@@ -18,7 +18,6 @@ from collections.abc import Mapping
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
-from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.fake_dns_admin import DnsAdministrator
 from bevel_tui.sandbox.fake_external_dns import FakeExternalDns
@@ -31,6 +30,7 @@ from bevel_tui.sandbox.workloads.shared_state import Follower, Site, World
 from bevel_tui.sandbox.workloads.simulator import Simulator
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 from bevel_tui.tasks import gather_all, gather_or_stop, gather_outcomes, stop_tasks
+from bevel_tui.text import address_names
 
 log = logging.getLogger(__name__)
 

@@ -17,11 +17,11 @@ from pydantic import ValidationError
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.gateway.forwarder import list_public_addresses, resolve_public_name
 from bevel_tui.sandbox.gateway.routes import gateway_services
 from bevel_tui.sandbox.workloads.services import balancer_addresses
 from bevel_tui.sandbox.workloads.shared_state import Site, World
+from bevel_tui.text import address_names
 
 log = logging.getLogger(__name__)
 

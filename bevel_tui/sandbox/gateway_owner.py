@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.records.gateways.facts import GATEWAY_GROUP
 from bevel_tui.records.gateways.listeners import list_missing_listeners
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.workloads.watch_cache import build_object

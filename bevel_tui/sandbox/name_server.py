@@ -31,7 +31,7 @@ import dns.rdatatype
 import dns.rrset
 import dns.update
 
-from bevel_tui.records.text import address_names
+from bevel_tui.text import address_names
 
 #: in bytes; checking a large network sends hundreds of queries at once. The OS may allocate less
 _RECEIVE_BUFFER = 2**21

@@ -263,7 +263,7 @@ class BevelApp(OrderedKeys):
 
     def prompt_for_transaction(self, session: Session) -> None:
         """Open the ledger screen for the network that a run deployed, and prompt for a transaction to send."""
-        from bevel_tui.records.text.shell import quoted
+        from bevel_tui.text.shell import quoted
         from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
         deployment = session.deployment

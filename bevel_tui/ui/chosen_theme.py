@@ -11,8 +11,8 @@ import json
 from contextlib import suppress
 
 from bevel_tui import locations
-from bevel_tui.records.text.bounded_parsers import load_json
-from bevel_tui.records.text.text_files import MIB, read_text
+from bevel_tui.text.bounded_parsers import load_json
+from bevel_tui.text.text_files import MIB, read_text
 
 _RECORD = "theme.json"
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.records.events import ALL_NAMESPACES, EndpointSummary
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 _MOST_NAMES = 4
 

@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from rich.cells import cell_len
 
-from bevel_tui.records.text.enumerations import join_names, sort_names
+from bevel_tui.text.enumerations import join_names, sort_names
 from bevel_tui.views.state_labels import CAUSE, SUSPECT, Line, Span, draw_sign, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_frame, measure
 

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views import host_rows
 from bevel_tui.views.checks import place
 from bevel_tui.views.host_rows import HERE, PENDING, STAGES, HostRow, is_bad

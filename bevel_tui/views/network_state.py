@@ -25,7 +25,7 @@ from bevel_tui.diagnosis.relations.network_presence import (
 )
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
 from bevel_tui.records.network_record import HOME, inventory_name
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.finding_groups import group_by_cause, summarize_cause
 from bevel_tui.views.finding_subject import is_lost_organization

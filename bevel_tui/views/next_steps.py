@@ -9,7 +9,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import Code, ExitCode
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.open_items import OpenAction
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 from bevel_tui.views.checks import is_closable
 from bevel_tui.views.run_parts import refused
 

@@ -28,8 +28,8 @@ from bevel_tui.plan.forecast import Forecast
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.text.address_names import is_placeholder
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.address_names import is_placeholder
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.confirmation_text import targets
 from bevel_tui.views.drawing import Drawing, DrawnNode, name_role
 from bevel_tui.views.network_drawings import describe_draft

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from rich.cells import cell_len, set_cell_size
 
-from bevel_tui.records.text.shell import SHELL_WORD
+from bevel_tui.text.shell import SHELL_WORD
 from bevel_tui.views.state_labels import Line, Span, clean, draw_sign, glyph, strip_styles, style
 
 _OPTION = re.compile(r"--?[\w-]+")

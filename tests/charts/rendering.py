@@ -15,11 +15,11 @@ from typing import Any
 
 import yaml
 
+from bevel_tui.charts.chart_files import Tree, pack
 from bevel_tui.clusters.helm.generated_charts import chart_of
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.network.model import ChartSource
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.records.chart_files import Tree, pack
 from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep, SecretValue
 from tests.tools import binaries
 

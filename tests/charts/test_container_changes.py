@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui.charts.chart_files import Tree
 from bevel_tui.platforms import substrate
 from bevel_tui.platforms.common import base58, container_changes, pod_policy
 from bevel_tui.platforms.common.container_changes import (
@@ -18,9 +19,8 @@ from bevel_tui.platforms.common.container_changes import (
     change_manifest,
     correct_root,
 )
-from bevel_tui.records.chart_files import Tree
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 from tests.charts.rendering import from_bevels_charts, list_pods, render_tree
 from tests.charts.topologies import MORE
 from tests.tools import binaries

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui.charts.chart_files import PatchMismatchError, Tree
 from bevel_tui.platforms.common.pod_policy import (
     POD_POLICY,
     PasswordVariable,
@@ -16,7 +17,6 @@ from bevel_tui.platforms.common.pod_policy import (
     change_manifest,
     remove_tracing,
 )
-from bevel_tui.records.chart_files import PatchMismatchError, Tree
 from bevel_tui.records.objects import TOKEN_FOLDER
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.rendering import from_bevels_charts, list_pods, render_tree

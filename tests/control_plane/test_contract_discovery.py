@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.records.kubernetes import kinds
+from bevel_tui.kubernetes_objects import kinds
 
 #: groups that a gateway or a GitOps engine brings along
 BROUGHT = ("getambassador.io", "helm.toolkit.fluxcd.io")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.records.snapshot_file import from_tree
+from bevel_tui.diagnosis.snapshot_file import from_tree
 from tests.diagnosis.fixture_files import FILES, read
 from tests.diagnosis.reported import REPORTED
 

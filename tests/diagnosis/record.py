@@ -21,8 +21,8 @@ from typing import Any
 import yaml
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.snapshot_file import from_tree, to_tree
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.records.snapshot_file import from_tree, to_tree
 
 FIXTURES = Path(__file__).parent / "fixtures"
 #: seconds since the epoch: 2026-01-01

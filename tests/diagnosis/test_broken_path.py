@@ -15,9 +15,9 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
+from bevel_tui.diagnosis.snapshot_file import from_tree, load, to_tree
 from bevel_tui.records.measurements import ConnectionCounts, MachineState, Measurements, ResourceUsage, VolumeSpace
 from bevel_tui.records.snapshot import LedgerMetrics
-from bevel_tui.records.snapshot_file import from_tree, load, to_tree
 from bevel_tui.views.network_state import evaluate_networks
 
 GIB = 1 << 30

@@ -7,9 +7,9 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.snapshot_file import from_tree
 from bevel_tui.records.ledger_configuration import LedgerChange, LedgerConfiguration, SettingChange
 from bevel_tui.records.snapshot import Access, ChangedObject
-from bevel_tui.records.snapshot_file import from_tree
 from tests.diagnosis.compared_evidence import add_measurements, change_cluster, restart_peer, take_small
 from tests.diagnosis.fixture_files import FIXTURES, read
 from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, NOW, TWO, besu_pages, describe, each, fabric_pages, take

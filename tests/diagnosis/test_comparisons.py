@@ -10,9 +10,9 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.clocks import correct_block_age
 from bevel_tui.diagnosis.rules.commit_delays import explain_commit_delay
+from bevel_tui.kubernetes_objects.changed_objects import record_changes
+from bevel_tui.kubernetes_objects.comparison import FieldChange
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.kubernetes.changed_objects import record_changes
-from bevel_tui.records.kubernetes.comparison import FieldChange
 from bevel_tui.records.measurements import ConnectionCounts, Measurements
 from bevel_tui.records.snapshot import Access, ChangedObject, ClusterSnapshot, Snapshot
 from tests.diagnosis.compared_evidence import (

@@ -14,8 +14,9 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR
 from bevel_tui.diagnosis.rules.not_yet_created import is_gone
 from bevel_tui.diagnosis.short_findings import list_new_evidence
+from bevel_tui.diagnosis.snapshot_file import from_tree
+from bevel_tui.masking.redaction import MASK, mask_text
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.masking.redaction import MASK, mask_text
 from bevel_tui.records.snapshot import (
     ChangedObject,
     ClusterSnapshot,
@@ -25,7 +26,6 @@ from bevel_tui.records.snapshot import (
     Snapshot,
     SnapshotStep,
 )
-from bevel_tui.records.snapshot_file import from_tree
 from tests.diagnosis.fixture_files import FIXTURES, read
 from tests.diagnosis.reported import NOW, crash, meta, pod
 from tests.diagnosis.reported.checks import failed_check

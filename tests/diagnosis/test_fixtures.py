@@ -20,8 +20,8 @@ from bevel_tui.diagnosis.knowledge.entries import load_table
 from bevel_tui.diagnosis.knowledge.files import read_file
 from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
 from bevel_tui.diagnosis.short_findings import SHORT, get_short_cause
+from bevel_tui.diagnosis.snapshot_file import from_tree, to_tree
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.snapshot_file import from_tree, to_tree
 from bevel_tui.sandbox.faults.catalogue import FAULTS
 from tests.diagnosis.fixture_files import FILES, FIXTURES, read
 from tests.diagnosis.record import comparable, cut

@@ -1,6 +1,6 @@
 """Masking leaves the refusals of Kubernetes readable."""
 
-from bevel_tui.records.masking.redaction import MASK, mask_text
+from bevel_tui.masking.redaction import MASK, mask_text
 
 
 def test_the_kind_of_a_refused_object_is_no_token():

@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from bevel_tui.diagnosis.diagnose import diagnose, diagnose_objects
-from bevel_tui.records.snapshot_file import from_tree
+from bevel_tui.diagnosis.snapshot_file import from_tree
 
 RECORDINGS = sorted((Path(__file__).parent / "fixtures").glob("*/must-sandbox-*.yaml"))
 

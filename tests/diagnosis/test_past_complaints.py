@@ -8,8 +8,8 @@ import pytest
 
 from bevel_tui.diagnosis.causes.outdated_log_lines import find_outdated_lines
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.snapshot_file import load
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.records.snapshot_file import load
 
 VALIDATOR = "beta-bes/besu-node-validator-beta-1-0/validator-beta-1-besu"
 ORDERER = "supplychain-net/fabric-orderernode-orderer1-0/fabric-orderer"

@@ -8,8 +8,8 @@ from bevel_tui.diagnosis.causes.ledger_causes import list_ledger_causes
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.running_logs import report_unrecognized_log_errors
+from bevel_tui.diagnosis.snapshot_file import from_tree
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot_file import from_tree
 from tests.diagnosis.fixture_files import FIXTURES, read
 from tests.diagnosis.ledger_snapshots import HEALTHY, TWO, describe, take
 

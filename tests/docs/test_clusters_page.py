@@ -14,9 +14,9 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.rules.load_balancers import AWS_SCHEME
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.services import BALANCER_ZONE

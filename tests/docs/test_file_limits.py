@@ -2,11 +2,13 @@
 
 import pytest
 
+from bevel_tui import strict_yaml_parser
 from bevel_tui.clusters.kube import contexts
 from bevel_tui.clusters.state import bundle_file
+from bevel_tui.diagnosis import snapshot_file
 from bevel_tui.network import load
-from bevel_tui.records import partner_file, snapshot_file
-from bevel_tui.records.text import bounded_parsers, strict_yaml_parser
+from bevel_tui.platforms.common import partner_file
+from bevel_tui.text import bounded_parsers
 from tests.docs.pages import ROOT
 
 ROWS = {

@@ -12,12 +12,12 @@ from typing import Any
 import pytest
 import yaml
 
+from bevel_tui.charts.chart_files import pack
 from bevel_tui.clusters.helm.generated_charts import chart_of
 from bevel_tui.clusters.kube import transport
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.records.chart_files import pack
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.faults.catalogue import fault
 from tests.faults.scene import Scene, ended

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network import rules
 from bevel_tui.network.gateway_moves import list_gateway_effects
 from bevel_tui.network.history import RecordedState
@@ -21,7 +22,6 @@ from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.gateways.gateway_service import convert_to_service
 from bevel_tui.records.gateways.node_ports import choose_node_port, format_forwarding
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.survey import SurveyRow
 from tests.gateways.networks import EAST
 from tests.network import documents

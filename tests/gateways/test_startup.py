@@ -6,9 +6,9 @@ import contextlib
 import pytest
 
 from bevel_tui import api
+from bevel_tui.charts.corrections import mark_correction
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.gateways import haproxy
-from bevel_tui.records.corrections import mark_correction
 from bevel_tui.records.steps import ObjectRef
 from tests.sandbox.imitated_clusters import make_options, start, write_network
 from tests.virtual import play

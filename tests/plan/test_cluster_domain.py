@@ -9,6 +9,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.kubernetes_objects.cluster_dns import strip_service_suffix
 from bevel_tui.network.defaults import assume_running
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump_record
@@ -21,7 +22,6 @@ from bevel_tui.plan.observed.observed_state import Forbidden
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.service_names import has_short_names
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.watch_cache import build_object

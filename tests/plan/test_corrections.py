@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui.charts.corrections import Correction, mark_correction
+from bevel_tui.charts.patches import Patch
 from bevel_tui.network.load import load
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import (
@@ -18,8 +20,6 @@ from bevel_tui.plan.corrections import (
 )
 from bevel_tui.plan.decide.steps.release_digests import release_digest
 from bevel_tui.platforms.patch_catalogue import load_patches
-from bevel_tui.records.corrections import Correction, mark_correction
-from bevel_tui.records.patches import Patch
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
 
 PLAIN = ReleaseStep(id="a", cluster="a", release="a", chart="a", chart_version="1", values={"pod": {"size": 1}})

@@ -15,8 +15,8 @@ from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.records.objects import matches_selector, view_object
-from bevel_tui.records.text.shell import read_script
 from bevel_tui.sandbox.workloads.nodes import find_node
+from bevel_tui.text.shell import read_script
 from tests.plan.planned_pods import find_objects, find_pods, list_releases, make_network
 
 CHAINCODES = [{"name": name, "external": {"image": f"{name}:1"}} for name in ("assets", "orders")]

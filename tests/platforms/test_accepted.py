@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 
+from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.pod_behaviour import ChartFile
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.topologies import MORE, TOPOLOGIES
 from tests.control_plane import binary, planes

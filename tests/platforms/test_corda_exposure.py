@@ -23,8 +23,8 @@ from bevel_tui.platforms.corda import change_rules, notary_registration
 from bevel_tui.platforms.corda.exposure import find_exposures
 from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.steps import HandoffStep, PasswordsStep, ReleaseStep, SecretStep
-from bevel_tui.records.text.shell import read_script
 from bevel_tui.sandbox.ledger_certificates import self_signed
+from bevel_tui.text.shell import read_script
 from tests.platforms.networks import corda
 
 BOTH = pytest.mark.parametrize("name", ["corda", "corda-enterprise"])

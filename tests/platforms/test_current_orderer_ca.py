@@ -7,7 +7,7 @@ import pytest
 import yaml
 
 from bevel_tui.platforms import fabric
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 ADDRESS = "orderer1.mill-net.east.example.test:443"
 OVERRIDES = [{"from": ADDRESS, "to": ADDRESS, "caCertsFile": "cacert"}]

@@ -12,7 +12,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.command_parsing import parse_remedy
 from bevel_tui.records.commands import CommandAccess, kubectl
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 FAILURE = CheckResult(id="protocol", cluster="east", target="node.test", status="failed", summary="no response")
 ENDPOINT = Endpoint("node", "east", "org", "node", "node.test", 443, "tls", "tls", "node.org:7051")

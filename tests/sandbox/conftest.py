@@ -251,9 +251,9 @@ class Rehearsal:
                 raise
 
     def objects(self, step: Any) -> list[dict[str, Any]]:
+        from bevel_tui.charts.pod_behaviour import ChartFile
         from bevel_tui.plan.chart_manifests import manifests
         from bevel_tui.platforms.common.release_steps import CLUSTER_SCOPED
-        from bevel_tui.records.pod_behaviour import ChartFile
 
         def filled(node: Any) -> Any:
             if isinstance(node, ChartFile):

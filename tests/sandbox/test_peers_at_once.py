@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
+from bevel_tui.charts.chart_files import PatchMismatchError
 from bevel_tui.platforms.ethereum.patches.node import peers_at_once
-from bevel_tui.records.chart_files import PatchMismatchError
 from bevel_tui.records.steps import ObjectRef
 
 PATH = "templates/node-hooks-pre-install.yaml"

@@ -10,9 +10,9 @@ import pytest
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.pod_commands import ClusterPods
+from bevel_tui.kubernetes_objects.restricted_job import JobVolume
 from bevel_tui.network.load import load
 from bevel_tui.platforms.common.pod_commands import PodCommand, report_pod_problem
-from bevel_tui.records.restricted_job import JobVolume
 from bevel_tui.records.steps import ObjectRef
 
 pytestmark = pytest.mark.sandbox

@@ -9,7 +9,7 @@ import pytest
 
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.records.steps import Endpoint, ObjectRef
-from bevel_tui.records.trees import map_leaves
+from bevel_tui.text.json_trees import map_leaves
 
 ROOT = Path(__file__).parents[2]
 _WHOLE = r"(?:-o|--output)[ =]?(?:yaml|json\b|jsonpath=\S*\{\.data\})"

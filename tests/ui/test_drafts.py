@@ -3,7 +3,7 @@
 import pytest
 
 from bevel_tui import api
-from bevel_tui.records.masking.url_credentials import strip_credentials
+from bevel_tui.masking.url_credentials import strip_credentials
 from bevel_tui.ui.wizard.session import Setup
 from tests.ui import snapshot
 from tests.ui.wizard import ready, wizard

@@ -12,12 +12,12 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.recovery import Recovery
 from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK
+from bevel_tui.diagnosis.snapshot_file import load
+from bevel_tui.kubernetes_objects.changed_objects import CREATED
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Facts, Finding
-from bevel_tui.records.kubernetes.changed_objects import CREATED
 from bevel_tui.records.release_revision import read_modified_time
 from bevel_tui.records.snapshot import ChangedObject
-from bevel_tui.records.snapshot_file import load
 from bevel_tui.views.dashboard.changes import ChangeHistory
 from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.network_state import NetworkState

@@ -10,8 +10,8 @@ import pytest
 import yaml
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.snapshot_file import from_tree, load
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot_file import from_tree, load
 from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.views.deployment.run_drawing import describe_reachability, describe_run
 from bevel_tui.views.drawing import AFFECTED, CONNECTED, draw

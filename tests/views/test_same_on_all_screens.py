@@ -6,7 +6,7 @@ from bevel_tui import api
 from bevel_tui.diagnosis.causes.change_symptoms import add_symptoms
 from bevel_tui.network.node_effects import NodeChange, format_nodes
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.text.enumerations import sort_names
+from bevel_tui.text.enumerations import sort_names
 from bevel_tui.ui.wizard.plan_summary import plan_graph
 from bevel_tui.views.finding_groups import state_group_cause
 

@@ -9,11 +9,11 @@ import pytest
 from bevel_tui import api
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
+from bevel_tui.diagnosis.snapshot_file import from_tree, load
 from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.ledger_configuration import BlockingSetting, LedgerChange, LedgerConfiguration, SettingChange
-from bevel_tui.records.snapshot_file import from_tree, load
 from bevel_tui.views.dashboard.changes import ChangeHistory
 from bevel_tui.views.dashboard.incident_lines import draw_meters
 from bevel_tui.views.dashboard.node_rows import list_node_rows

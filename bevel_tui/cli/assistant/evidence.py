@@ -19,11 +19,11 @@ from bevel_tui import api
 from bevel_tui.api.evidence import read_secret_values
 from bevel_tui.diagnosis.health.evaluate import WORKS
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.kubernetes_objects.foreign_values import mask_foreign_values
+from bevel_tui.masking.object_masking import mask_object
+from bevel_tui.masking.redaction import Redaction
 from bevel_tui.operations.watch.read_evidence import open_reader
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.foreign_values import mask_foreign_values
-from bevel_tui.records.masking.object_masking import mask_object
-from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.objects import KubeEvent, KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.views.object_health import health

@@ -25,10 +25,10 @@ from bevel_tui.plan.observed.stored_records import (
     read_facts,
 )
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import quoted
-from bevel_tui.records.text.spelling_suggestions import find_nearest
 from bevel_tui.tasks import run_blocking
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import quoted
+from bevel_tui.text.spelling_suggestions import find_nearest
 
 #: Matches the ``CLUSTER=`` prefix of ``--context CLUSTER=CONTEXT``.
 _CLUSTER = re.compile(r"^[a-z0-9-]+=")

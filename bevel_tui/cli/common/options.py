@@ -14,8 +14,8 @@ import click
 from click.shell_completion import CompletionItem
 
 from bevel_tui.records.errors import Code
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.cli.common.deployed_network import DeployedNetwork

@@ -9,7 +9,7 @@ import click
 
 from bevel_tui.cli.common.options import chosen_format
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text.text_files import replace_file
+from bevel_tui.text.text_files import replace_file
 
 
 def require_new_file(path: Path | None, *, force: bool) -> None:

@@ -10,7 +10,7 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.records.events import AnyEvent

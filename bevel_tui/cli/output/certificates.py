@@ -7,8 +7,8 @@ import json
 import re
 
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.diagnosis.certificate import Certificate
 from bevel_tui.diagnosis.certificate_list import SOON, Expiry, format_day
-from bevel_tui.records.certificate import Certificate
 from bevel_tui.views.state_labels import plural
 from bevel_tui.views.time_formats import format_time_left
 

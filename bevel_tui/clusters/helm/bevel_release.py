@@ -14,9 +14,9 @@ from dataclasses import dataclass
 from functools import cache, partial
 from pathlib import Path
 
+from bevel_tui.charts.chart_files import Tree, digest, pack
 from bevel_tui.clusters.helm.chart_archive import ArchiveSource, unpack
 from bevel_tui.clusters.helm.download import Cache, FetchError, OnceInThreads, get_with_progress
-from bevel_tui.records.chart_files import Tree, digest, pack
 from bevel_tui.records.errors import BevelError, Code
 
 PINS_FILE = Path(__file__).with_suffix(".json")

@@ -15,10 +15,10 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from urllib.parse import unquote, urlsplit
 
+from bevel_tui.charts.chart_files import Tree, read_archive
 from bevel_tui.clusters.helm.chart_folders import is_chart_named, select_chart
 from bevel_tui.clusters.helm.download import OnceInThreads
 from bevel_tui.clusters.helm.subcharts import Dependency, gather
-from bevel_tui.records.chart_files import Tree, read_archive
 
 #: the source archive of Bevel v1.3.0 unpacks to 12 MB
 MAX_UNPACKED = 128 << 20

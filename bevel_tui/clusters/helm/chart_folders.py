@@ -9,9 +9,9 @@ from pathlib import Path
 from typing import TypeVar
 from urllib.parse import unquote
 
+from bevel_tui.charts.chart_files import Tree, read_archive, read_folder, read_metadata
 from bevel_tui.clusters.helm.subcharts import Dependency, gather
 from bevel_tui.locations import expand_home
-from bevel_tui.records.chart_files import Tree, read_archive, read_folder, read_metadata
 
 Place = TypeVar("Place", str, Path)
 

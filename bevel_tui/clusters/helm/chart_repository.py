@@ -8,11 +8,11 @@ from urllib.parse import urljoin
 
 import yaml
 
+from bevel_tui.charts.chart_files import Tree, read_archive
 from bevel_tui.clusters.helm.download import Cache, FetchError, OnceInThreads, get, hide_credentials, sha256
 from bevel_tui.clusters.helm.subcharts import Dependency, gather
-from bevel_tui.records.chart_files import Tree, read_archive
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.text.bounded_parsers import load_yaml
+from bevel_tui.text.bounded_parsers import load_yaml
 
 _HEX = re.compile(r"^(?:sha256:)?([0-9a-f]{64})$")
 

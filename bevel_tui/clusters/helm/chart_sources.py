@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Literal, Protocol, TypeVar
 from urllib.parse import urlsplit
 
+from bevel_tui.charts.chart_files import Tree, digest
 from bevel_tui.clusters.helm.bevel_release import BevelSource
 from bevel_tui.clusters.helm.chart_archive import ArchiveSource, is_archive_url
 from bevel_tui.clusters.helm.chart_folders import FolderSource
@@ -36,9 +37,8 @@ from bevel_tui.gateways.chart_versions import CHARTS
 from bevel_tui.locations import expand_home
 from bevel_tui.network.model import ChartSource
 from bevel_tui.plan.observed.release_records import objects
-from bevel_tui.records.chart_files import Tree, digest
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.preset_problem import printable
+from bevel_tui.text.printable import printable
 
 T = TypeVar("T")
 

@@ -23,7 +23,7 @@ from bevel_tui import __version__, locations
 from bevel_tui.clusters.kube import proxies
 from bevel_tui.clusters.kube.tls import client_context
 from bevel_tui.debug_log import log_duration
-from bevel_tui.records.text.text_files import replace_file
+from bevel_tui.text.text_files import replace_file
 
 log = logging.getLogger(__name__)
 

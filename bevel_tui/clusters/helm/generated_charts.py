@@ -13,11 +13,11 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Literal
 
+from bevel_tui.charts.chart_files import Tree, digest, dump_yaml
+from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.clusters.helm.source_chart import SourceChart
-from bevel_tui.records.chart_files import Tree, digest, dump_yaml
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_API_VERSIONS
 from bevel_tui.records.objects import KubeObject, Object
-from bevel_tui.records.pod_behaviour import ChartFile
 
 #: the Chart.yaml annotation that distinguishes an installed placeholder from the real chart
 PLACEHOLDER_ANNOTATION = "bevel-tui.dev/stand-in"

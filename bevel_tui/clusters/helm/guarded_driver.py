@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation, HelmOutcome
-from bevel_tui.records.kubernetes.permit import require_permit
+from bevel_tui.kubernetes_objects.permit import require_permit
 
 
 class GuardedDriver:

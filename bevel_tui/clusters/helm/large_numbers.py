@@ -11,9 +11,9 @@ from functools import lru_cache
 
 import yaml
 
+from bevel_tui.charts.chart_files import Tree
 from bevel_tui.platforms.common.numbers import KUBERNETES_FIELDS, stringify_large_numbers
-from bevel_tui.records.chart_files import Tree
-from bevel_tui.records.text.bounded_parsers import check_yaml
+from bevel_tui.text.bounded_parsers import check_yaml
 
 #: a number that may be printed with an exponent; files without a match do not need to be parsed
 _LARGE = re.compile(rb"\d{7}|\d[eE][+-]?\d|0\.0000")

@@ -12,10 +12,10 @@ import re
 from functools import partial
 from urllib.parse import urlencode, urlsplit
 
+from bevel_tui.charts.chart_files import Tree
 from bevel_tui.clusters.helm.chart_repository import read_package
 from bevel_tui.clusters.helm.download import Cache, FetchError, get, is_allowed, sha256
 from bevel_tui.clusters.kube.proxies import is_loopback_host
-from bevel_tui.records.chart_files import Tree
 from bevel_tui.records.objects import JsonView
 
 _MANIFEST = "application/vnd.oci.image.manifest.v1+json"

@@ -11,14 +11,14 @@ import asyncio
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
+from bevel_tui.charts.chart_files import digest
+from bevel_tui.charts.located_chart import LocatedChart
 from bevel_tui.clusters.helm import bevel_release
 from bevel_tui.clusters.helm.chart_sources import ChartLocator, Choice, choose
 from bevel_tui.clusters.helm.generated_charts import Origin, chart_of
 from bevel_tui.clusters.helm.private_copy import build_patched_tree, prepare
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.network.model import Charts, ChartSource
-from bevel_tui.records.chart_files import digest
-from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ReleaseStep
 

@@ -11,7 +11,7 @@ from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep, SecretValue
-from bevel_tui.records.trees import map_leaves
+from bevel_tui.text.json_trees import map_leaves
 
 #: these must be plain words, because charts insert values into YAML unquoted
 SECRET = "masked"  # noqa: S105 - a name, not a secret

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from bevel_tui.records.chart_files import Tree
+from bevel_tui.charts.chart_files import Tree
 
 
 @dataclass(frozen=True, slots=True)

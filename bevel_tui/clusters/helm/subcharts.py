@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 import yaml
 
-from bevel_tui.records.chart_files import Tree, dump_yaml, load_yaml, read_archive, read_metadata
+from bevel_tui.charts.chart_files import Tree, dump_yaml, load_yaml, read_archive, read_metadata
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,9 +20,9 @@ from bevel_tui.clusters.kube.credentials import Credentials, load_credentials
 from bevel_tui.clusters.kube.exec_streams import ExecStream
 from bevel_tui.clusters.kube.transport import Transport, parse_json, read_refusal
 from bevel_tui.diagnosis.preflight.access import TRUST_SERVER
+from bevel_tui.kubernetes_objects.kinds import Resource, known_resource, url_prefix
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_API_VERSIONS
-from bevel_tui.records.kubernetes.kinds import Resource, known_resource, url_prefix
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
 

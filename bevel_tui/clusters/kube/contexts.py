@@ -23,10 +23,10 @@ from bevel_tui.clusters.kube.server_kubeconfigs import advise_missing_kubeconfig
 from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text.bounded_parsers import TooComplexError, check_yaml
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.text_files import NotTextError, read_text
+from bevel_tui.text.bounded_parsers import TooComplexError, check_yaml
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.printable import printable
+from bevel_tui.text.text_files import NotTextError, read_text
 
 #: an entry's section (``clusters``, ``users`` or ``contexts``) and name
 EntryKey = tuple[str, str]
@@ -341,7 +341,7 @@ def _parse_yaml(text: str, path: Path) -> object:
         raise BevelError(Code.KUBECONFIG, f"The kubeconfig {path} cannot be used: it {error}.") from None
     except (yaml.YAMLError, ValueError, TypeError, RecursionError) as error:
         mark = getattr(error, "problem_mark", None)
-        from bevel_tui.records.text import strict_yaml_parser
+        from bevel_tui import strict_yaml_parser
 
         position = f" (line {mark.line + 1}, column {mark.column + 1})" if mark else ""
         reason = ""

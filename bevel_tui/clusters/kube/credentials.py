@@ -22,11 +22,11 @@ from bevel_tui.clusters.kube import logins, oidc, proxies, tls, validate_context
 from bevel_tui.clusters.kube.client_certificate import raise_if_expired
 from bevel_tui.clusters.kube.contexts import Kubeconfig, kubeconfig_paths, read
 from bevel_tui.clusters.kube.exec_plugins import Credential, Plugin
+from bevel_tui.masking.known_secrets import register_secret
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.masking.known_secrets import register_secret
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text.text_files import MIB, read_bytes, read_text
+from bevel_tui.text.printable import printable
+from bevel_tui.text.text_files import MIB, read_bytes, read_text
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.kube.official_client import HttpClient

@@ -20,8 +20,8 @@ from typing import Any
 from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.contexts import yaml_loader
 from bevel_tui.records.errors import Code
-from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text.bounded_parsers import load_json, load_yaml
+from bevel_tui.text.bounded_parsers import load_json, load_yaml
+from bevel_tui.text.printable import printable
 
 _RELOGIN = "Log in again with your provider's tool (aws sso login, gcloud auth login, az login...)."
 #: how many bytes of a plugin's stdout and stderr are retained

@@ -26,8 +26,8 @@ from typing import TYPE_CHECKING, TypeVar
 from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.kube.transport import Transport
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.text.shell import read_script
 from bevel_tui.tasks import gather_or_stop
+from bevel_tui.text.shell import read_script
 
 if TYPE_CHECKING:
     import aiohttp

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from bevel_tui.clusters.kube.caching_client import CachingClient
 from bevel_tui.clusters.kube.client import Propagation
-from bevel_tui.records.kubernetes.permit import require_permit
+from bevel_tui.kubernetes_objects.permit import require_permit
 from bevel_tui.records.network_record import FOUNDING_SUFFIX
 from bevel_tui.records.objects import KubeObject, KubeService, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef

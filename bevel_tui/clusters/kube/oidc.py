@@ -21,10 +21,10 @@ from bevel_tui.clusters.kube import proxies
 from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.exec_plugins import Credential
 from bevel_tui.clusters.kube.tls import client_context
+from bevel_tui.masking.known_secrets import register_secret
 from bevel_tui.records.errors import Code
-from bevel_tui.records.masking.known_secrets import register_secret
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.text.text_files import MIB, read_bytes
+from bevel_tui.text.text_files import MIB, read_bytes
 
 #: how many seconds before expiry a token is refreshed (client-go, plugin/pkg/client/auth/oidc)
 _REFRESH_MARGIN_SECONDS = 10

@@ -9,7 +9,7 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 #: Where k3s, RKE2, kubeadm, MicroK8s and k0s write their kubeconfig. Only their bundled kubectl looks there.
 _SERVER_FILES = (

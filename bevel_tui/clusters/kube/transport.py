@@ -21,8 +21,8 @@ from bevel_tui.clusters.kube.api_errors import UNTRUSTED, ApiError
 from bevel_tui.clusters.kube.credentials import Credentials
 from bevel_tui.clusters.kube.exec_plugins import Credential
 from bevel_tui.debug_log import log_duration
+from bevel_tui.masking.known_secrets import register_secret_objects
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.masking.known_secrets import register_secret_objects
 from bevel_tui.records.objects import MutableObject
 
 if TYPE_CHECKING:

@@ -14,7 +14,7 @@ from bevel_tui.clusters.kube import proxies
 from bevel_tui.clusters.kube.contexts import Kubeconfig
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 #: versions of the plugin protocol that client-go still supports
 EXEC_VERSIONS = ("client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1")

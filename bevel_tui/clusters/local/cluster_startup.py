@@ -14,8 +14,8 @@ from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.local.configuration import render_corefile
 from bevel_tui.clusters.local_networks import LocalNetwork, locate_kubeconfig, name_context
 from bevel_tui.clusters.stop_pause_retry import limit_time
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.steps import ObjectRef
 

@@ -20,8 +20,8 @@ from bevel_tui.clusters.helm.child_process import run_child
 from bevel_tui.clusters.local_networks import EngineName
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.printable import printable
 
 #: the variable that kind uses to select a container engine
 ENGINE_VARIABLE = "KIND_EXPERIMENTAL_PROVIDER"

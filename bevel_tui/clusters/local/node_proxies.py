@@ -14,9 +14,9 @@ from bevel_tui.clusters.kube.proxies import is_loopback_host
 from bevel_tui.clusters.local_networks import EngineName
 from bevel_tui.locations import expand_home
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.text.bounded_parsers import load_json
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.text_files import MIB, read_text
+from bevel_tui.text.bounded_parsers import load_json
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.text_files import MIB, read_text
 
 _DOCKER_KEYS = {"HTTPS_PROXY": "httpsProxy", "HTTP_PROXY": "httpProxy", "NO_PROXY": "noProxy"}
 _HOST_NAMES = {"docker": "host.docker.internal with Docker Desktop", "podman": "host.containers.internal"}

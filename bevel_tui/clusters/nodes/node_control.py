@@ -23,8 +23,8 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Object, Pod
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import run_tasks
+from bevel_tui.text.shell import kubectl
 
 T = TypeVar("T")
 

@@ -42,6 +42,7 @@ from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
+from bevel_tui.masking.redaction import mask_text
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
 from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
 from bevel_tui.reachability.channel_health import STUCK, evaluate_channels
@@ -49,7 +50,6 @@ from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected
-from bevel_tui.records.masking.redaction import mask_text
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import (
     LedgerMetrics,

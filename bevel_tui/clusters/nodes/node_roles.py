@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
+from bevel_tui.charts.pod_behaviour import Behaviour, Leadership
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes
 from bevel_tui.platforms.common.checks import LedgerRebuild, LedgerRecovery
 from bevel_tui.records.objects import Object, Pod
-from bevel_tui.records.pod_behaviour import Behaviour, Leadership
 
 #: maximum number of log lines to read; a node logs its consensus messages soon after it restarts
 _LINES = 2000

@@ -30,9 +30,9 @@ from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.snapshot import ListedVoters
 from bevel_tui.records.steps import Step
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl
 
 #: seconds to wait for unavailable nodes that make no progress before giving up on a stop; longer than a drain takes
 TIMEOUT_SECONDS = 300.0

@@ -26,9 +26,9 @@ from bevel_tui.plan.private_material_filter import Material, extract, looks_priv
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, Step
-from bevel_tui.records.text import text_files
-from bevel_tui.records.text.strict_yaml_parser import YamlSyntaxError, read, scalar
-from bevel_tui.records.trees import map_leaves
+from bevel_tui.strict_yaml_parser import YamlSyntaxError, read, scalar
+from bevel_tui.text import text_files
+from bevel_tui.text.json_trees import map_leaves
 
 #: maximum size of a bundle; both a ConfigMap and a chart that includes the content are limited to 1 MiB
 MAX_BYTES = 700_000

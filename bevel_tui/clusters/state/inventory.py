@@ -13,6 +13,7 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
+from bevel_tui.kubernetes_objects.readiness import is_being_deleted
 from bevel_tui.plan.observed.cluster_identities import MOVED_TO
 from bevel_tui.plan.observed.stored_records import (
     MATRIX,
@@ -23,7 +24,6 @@ from bevel_tui.plan.observed.stored_records import (
     read_backup_time,
 )
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.readiness import is_being_deleted
 from bevel_tui.records.labels import HOME, RESTORED, network_labels, object_name
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, get_mutable
 from bevel_tui.records.steps import ObjectRef

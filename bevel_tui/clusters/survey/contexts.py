@@ -37,8 +37,8 @@ from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.simulation import CONFIGMAP_KEY, Simulation
 from bevel_tui.records.survey import SurveyRow
-from bevel_tui.records.text.shell import quoted
 from bevel_tui.tasks import gather_or_stop, run_tasks
+from bevel_tui.text.shell import quoted
 
 #: timeouts in seconds for the cluster's version, and then for all other data
 BUDGET = 3.0

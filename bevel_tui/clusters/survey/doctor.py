@@ -30,8 +30,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.versions.version_facts import list_unreviewed_defaults
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.survey import Answer
-from bevel_tui.records.text.shell import quoted
 from bevel_tui.tasks import gather_all, gather_or_stop
+from bevel_tui.text.shell import quoted
 
 #: packages whose versions are useful in a bug report
 PACKAGES = ("textual", "rich", "kubernetes", "pydantic", "dnspython", "questionary", "helm-python-sdk")

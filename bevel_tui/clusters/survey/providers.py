@@ -11,10 +11,10 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Literal
 from urllib.parse import urlsplit
 
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeObject, KubeService, Object
 from bevel_tui.records.survey import FoundGateway, Provider
-from bevel_tui.records.text.quantities import number
+from bevel_tui.text.quantities import number
 
 _LABELS: tuple[tuple[str, Provider], ...] = (
     ("node.openshift.io/os_id", "OpenShift"),

@@ -14,14 +14,14 @@ from bevel_tui.diagnosis.finding import find_access
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
 from bevel_tui.diagnosis.rules.manual_changes import build_repair_command, describe_change, find_release_namespace
+from bevel_tui.kubernetes_objects.changed_objects import CONTAINER_FIELD, is_in_pod_template, name_object
+from bevel_tui.masking.redaction import MASK
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import FindingDraft
-from bevel_tui.records.kubernetes.changed_objects import CONTAINER_FIELD, is_in_pod_template, name_object
-from bevel_tui.records.masking.redaction import MASK
 from bevel_tui.records.objects import parse_time
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: Masked values cannot be compared, so they count as equal if one tool set them within this many seconds.
 _SAME_EDIT_SECONDS = 600.0

@@ -17,8 +17,8 @@ from bevel_tui.records.findings import Clue, FindingDraft
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.trace import Suspect
+from bevel_tui.text.enumerations import join_names
 
 
 def name_machines(finding: FindingDraft, client: PathPod, nodes: Sequence[NodeState]) -> Clue | None:

@@ -21,7 +21,7 @@ from bevel_tui.diagnosis.rules.shortages import find_machine, is_machine_busy, l
 from bevel_tui.records.findings import Clue, FindingDraft, list_causes
 from bevel_tui.records.remedy import Basis
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: maximum number of unrecognized log messages that a finding quotes
 _QUOTED_LOGS = 4

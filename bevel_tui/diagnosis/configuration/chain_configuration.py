@@ -20,7 +20,7 @@ from bevel_tui.records.ledger_configuration import (
 )
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import ProcessQueryResult, Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 VALIDATORS = "validators"
 _VOTE_BACK = (

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.configuration.readings import list_configurations
 from bevel_tui.records.ledger_configuration import LedgerChange, SettingChange
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: time units and their lengths in seconds
 _UNITS = ((86400, "days"), (3600, "hours"), (60, "minutes"))

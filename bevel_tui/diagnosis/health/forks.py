@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.network.ledger_forks import Divergence, find_divergences
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def find_diverged_nodes(snapshot: Snapshot, network: NetworkFacts, health: Health) -> dict[LedgerNode, BrokenLink]:

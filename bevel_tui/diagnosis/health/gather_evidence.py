@@ -23,7 +23,7 @@ from bevel_tui.diagnosis.relations.new_members import list_never_joined
 from bevel_tui.network.services import list_services
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def gather_evidence(

@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health, describe_failu
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, is_missed
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS, LedgerNode
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def name_lost_cluster(snapshot: Snapshot, shape: LedgerShape, health: Health) -> Health:

@@ -20,8 +20,8 @@ from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.reachability.trace.elimination import ConnectionFault
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.measurements import ConnectionCounts
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.trace import HopKind
+from bevel_tui.text.enumerations import join_names
 
 Answer = Literal["yes", "no", "unknown"]
 #: The links from the client to the ledger: the hops of a trace, and then those within the node and beyond it.

@@ -17,8 +17,8 @@ from bevel_tui.diagnosis.object_fields import list_stopped_name_servers
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.reachability.trace.elimination import HERE, Observation, eliminate
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.enumerations import join_names, sort_names
 from bevel_tui.records.trace import LOOKUP_FAILURES
+from bevel_tui.text.enumerations import join_names, sort_names
 
 #: Nodes take about this long to notice that a connection is lost.
 _DETECTION_SECONDS = 30.0

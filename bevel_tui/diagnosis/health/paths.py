@@ -22,7 +22,7 @@ from bevel_tui.reachability.trace.failures import CHECKED_HOPS
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: how the Ledger line describes a failure at each hop, and of the checks that show more than the hop
 _FAILURES = {

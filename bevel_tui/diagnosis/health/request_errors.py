@@ -22,7 +22,7 @@ from bevel_tui.diagnosis.health.client_trials import find_refused_requests, has_
 from bevel_tui.diagnosis.health.model import BrokenLink, Link
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.snapshot import RequestCounts, Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 CHECK_CHAINCODE = (
     "Check that the chaincode package is installed on the peer, and that the organization's approval and the chaincode server "

@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.health.model import DISABLING, VOTER_ROLES, Health, Quo
 from bevel_tui.diagnosis.health.partitions import describe_split
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.network.fatal_losses import list_critical_clusters
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the roles of nodes that exist to serve clients
 _CLIENT_ROLES = frozenset({"peer", "member"})

@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.relations.clocks import find_majority_clock, list_offse
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.chain_activity import BlockSummary, ChainActivity, WaitingSender
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: - ``crowded``: one other sender fills the blocks.
 #: - ``price``: every validator asks for a higher gas price.

@@ -10,7 +10,7 @@ from itertools import filterfalse, takewhile
 
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST
-from bevel_tui.records.masking.redaction import PRIVATE_KEY
+from bevel_tui.masking.redaction import PRIVATE_KEY
 
 #: maximum number of lines that a finding quotes from one log
 QUOTED = 5

@@ -18,8 +18,8 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.remedy import Explanation, Remedy, make_remedy
-from bevel_tui.records.text.quantities import number
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.quantities import number
+from bevel_tui.text.shell import quoted
 
 
 class AdmissionRefusal(NamedTuple):

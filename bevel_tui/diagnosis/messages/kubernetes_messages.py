@@ -20,7 +20,7 @@ from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import Explanation, Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 #: What a message is about. In order: scheduling, pulling an image, creating or starting a container, mounting or
 #: attaching a volume, a pod's network, provisioning or resizing a volume, a load balancer, an eviction, a pod that its

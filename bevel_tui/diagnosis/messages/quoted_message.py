@@ -10,7 +10,7 @@ from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 
 class QuotedMessage(NamedTuple):

@@ -12,8 +12,8 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 
 from bevel_tui.diagnosis.preflight.facts import ClusterFacts, list_node_addresses
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.reachability.gateway_addresses import is_private
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef

@@ -10,7 +10,7 @@ from bevel_tui.records.commands import CommandAccess, kubectl
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.remedy import Explanation, Remedy, make_remedy
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
 _NO_PROVISIONER = "kubernetes.io/no-provisioner"

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.diagnosis.object_fields import workload_of
-from bevel_tui.records.argocd import MANAGER, get_argocd_application
+from bevel_tui.kubernetes_objects.argocd import MANAGER, get_argocd_application
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, SnapshotStep
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 
 def argocd_releases(cluster: ClusterSnapshot, steps: Iterable[SnapshotStep]) -> Mapping[tuple[str, str], str]:

@@ -12,8 +12,8 @@ from bevel_tui.diagnosis.messages.failed_connections import states_failed_connec
 from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage
 from bevel_tui.diagnosis.object_fields import find_service, is_external, list_cluster_ips
 from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
+from bevel_tui.kubernetes_objects.cluster_dns import strip_service_suffix
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.remedy import Remedy
 

@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage
 from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 # ---------------------------------------------------------------- permissions
 

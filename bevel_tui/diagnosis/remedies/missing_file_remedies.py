@@ -8,7 +8,7 @@ from bevel_tui.diagnosis.object_fields import is_missing, list_claim_names
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.objects import JsonView, Pod
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 #: a path with at least two parts
 _PATH = LazyRegex(r"(?<![\w./:-])(?P<path>/[\w@.-]+(?:/[\w@.*-]+)+)")

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from bevel_tui.diagnosis.certificate import Certificate
 from bevel_tui.diagnosis.certificate_list import SOON, expiry, find_certificate_rules, find_namespace_owner, format_day
 from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, locate, may_be_created, snapshot_rule
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
@@ -17,7 +18,6 @@ from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_messag
 from bevel_tui.diagnosis.object_fields import age, is_missing
 from bevel_tui.diagnosis.rules.dependencies import parse_key
 from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice
-from bevel_tui.records.certificate import Certificate
 from bevel_tui.records.commands import bevel_tui_command, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import KubeEvent, KubeObject

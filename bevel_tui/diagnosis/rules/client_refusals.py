@@ -31,7 +31,7 @@ from bevel_tui.records.commands import bevel_tui_command, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 LEDGER_LOAD = "LEDGER-LOAD"
 LEDGER_PLAN = "LEDGER-PLAN"

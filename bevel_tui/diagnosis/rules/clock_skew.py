@@ -8,7 +8,7 @@ from bevel_tui.diagnosis.finding import ClusterItem, locate_cluster, snapshot_ru
 from bevel_tui.diagnosis.relations.clocks import MAX_SKEW, ClockGroup, find_majority_clock, list_offsets
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 SKEW = "API-SKEW"
 #: the kind of the finding about this machine's clock, which belongs to no cluster

@@ -22,8 +22,8 @@ from bevel_tui.reachability.trace.resolvers import advise_on_upstream, advise_on
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.trace import LOOKUP_FAILURES
+from bevel_tui.text.enumerations import join_names
 
 UPSTREAM = "DNS-UPSTREAM"
 OVERRIDE = "DNS-OVERRIDE"

@@ -39,7 +39,7 @@ from bevel_tui.records.objects import ContainerState, ContainerStatus, KubeEvent
 from bevel_tui.records.pods import RESOURCE_FIELDS
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, object_key
-from bevel_tui.records.text.quantities import number
+from bevel_tui.text.quantities import number
 
 #: number of failures after which a container is no longer assumed to be waiting for another object
 TRIES = 3

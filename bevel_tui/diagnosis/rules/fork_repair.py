@@ -19,8 +19,8 @@ from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import quoted
 
 _NO_MAJORITY = (
     "No branch is known to have a majority of the nodes that produce blocks, so you have to choose the one to keep. Stop "

@@ -41,7 +41,7 @@ from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: how long an operation can be pending before it counts as interrupted (ten minutes, as in the engine's repair table)
 _INTERRUPTED_AFTER_SECONDS = 600.0

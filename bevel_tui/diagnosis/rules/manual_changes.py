@@ -17,10 +17,7 @@ from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule
 from bevel_tui.diagnosis.object_fields import list_mounted_objects, workload_of
 from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
 from bevel_tui.diagnosis.rules.ledger_settings import summarize_differences
-from bevel_tui.records.commands import ShellCommand, build_rollback, kubectl
-from bevel_tui.records.findings import Facts, FindingDraft
-from bevel_tui.records.gateways.facts import ROUTE_KINDS
-from bevel_tui.records.kubernetes.changed_objects import (
+from bevel_tui.kubernetes_objects.changed_objects import (
     ADDED,
     CREATED,
     DELETED,
@@ -29,10 +26,13 @@ from bevel_tui.records.kubernetes.changed_objects import (
     describe_fields,
     name_object,
 )
+from bevel_tui.records.commands import ShellCommand, build_rollback, kubectl
+from bevel_tui.records.findings import Facts, FindingDraft
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import Pod, matches_selector, parse_time
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, Snapshot
-from bevel_tui.records.text.quantities import number
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.quantities import number
+from bevel_tui.text.shell import quoted
 
 #: the kinds that route traffic from a gateway to a node. Their annotations affect their behaviour
 _ROUTING_KINDS = frozenset({*ROUTE_KINDS, "Host", "TLSContext", "Listener", "Service", "IngressClass"})

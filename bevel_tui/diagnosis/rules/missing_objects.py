@@ -28,7 +28,7 @@ from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeEvent, Pod
 from bevel_tui.records.remedy import Explanation, Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, object_key
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 #: how many seconds a node may take to notice a new object
 LAG = 10.0

@@ -34,8 +34,8 @@ from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import Clue, Facts, FindingDraft
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.trace import LOOKUP_FAILURES, UNCONNECTED, HopOutcome
+from bevel_tui.text.enumerations import join_names
 
 HUNG = "POD-HUNG"
 PARTITION = "NET-PARTITION"

@@ -11,7 +11,7 @@ from bevel_tui.network.pending_names import name_pending_steps
 from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 @snapshot_rule

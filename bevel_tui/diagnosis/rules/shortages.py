@@ -20,7 +20,7 @@ from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.measurements import MachineState, ResourceUsage, VolumeSpace
 from bevel_tui.records.objects import ContainerSpec, KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.records.text.quantities import number
+from bevel_tui.text.quantities import number
 
 AT_LIMIT = "POD-LIMIT"
 BUSY_MACHINE = "NODE-CPU"

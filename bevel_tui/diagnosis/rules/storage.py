@@ -33,7 +33,7 @@ from bevel_tui.records.findings import Clue, FindingDraft
 from bevel_tui.records.objects import KubeObject, ObjectReference, Pod
 from bevel_tui.records.remedy import Remedy, make_remedy
 from bevel_tui.records.snapshot import ClusterSnapshot
-from bevel_tui.records.text.quantities import number
+from bevel_tui.text.quantities import number
 
 _CLAIM = "PersistentVolumeClaim"
 _BINDING_ERRORS = ("ProvisioningFailed", "FailedBinding")

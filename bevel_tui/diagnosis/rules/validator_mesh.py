@@ -15,7 +15,7 @@ from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: in a larger network, a node reaches its peer limit before it is connected to all others
 _MAX_NODES = 25

@@ -14,7 +14,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import ShellCommand, build_json_request
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text import shell
+from bevel_tui.text import shell
 
 
 def build_removal_vote(

@@ -8,13 +8,13 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from bevel_tui.network.free_names import free_name, simplify_name
+from bevel_tui.platforms.common.image_registries import DOCKER_HUB_ALIASES
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import PLACEHOLDER, ImportedPlatform, YamlImport, YamlValue
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.image_registries import DOCKER_HUB_ALIASES
 from bevel_tui.records.pods import MIRROR_PATTERN
-from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text import spelling_suggestions
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text import spelling_suggestions
+from bevel_tui.text.printable import printable
+from bevel_tui.text.shell import quoted
 
 #: placeholder for a missing Vault URL; the name can never resolve (RFC 6761)
 NO_VAULT = "https://vault.invalid:8200"

@@ -15,7 +15,7 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.preset_problem import printable
+from bevel_tui.text.printable import printable
 
 _URL = re.compile(r"^(https?)://([^/:]+)(?::(\d+))?")
 #: HTTP is routed by hostname, so unlike Ambassador's raw TCP ports, these can be shared

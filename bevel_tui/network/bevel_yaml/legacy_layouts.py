@@ -16,7 +16,7 @@ from typing import Any
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import MARKERS
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note
 from bevel_tui.records.preset_problem import YamlPath, format_path
-from bevel_tui.records.text.strict_yaml_parser import Tree
+from bevel_tui.strict_yaml_parser import Tree
 
 _OCTAL = re.compile(r"[-+]?0[0-7]+")
 

@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note, merge
 from bevel_tui.platforms.common.versions.supported_node_versions import parse_version
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import CURRENT_DEFAULTS
-from bevel_tui.records.preset_problem import printable
+from bevel_tui.text.printable import printable
 
 #: paths of the notes that report a version different from the one in the file
 _VERSION_NOTE_PATHS = ("network.version", "network")

@@ -6,7 +6,8 @@ from collections.abc import Iterable
 from typing import Any
 
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.preset_problem import PresetProblem, printable
+from bevel_tui.records.preset_problem import PresetProblem
+from bevel_tui.text.printable import printable
 
 #: cluster rules whose problems are just noise while an organization has no context
 ABOUT_CLUSTERS = frozenset(

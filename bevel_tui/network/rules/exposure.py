@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def check_open_organizations(network: Network) -> Iterator[PresetProblem]:

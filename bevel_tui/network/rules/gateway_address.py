@@ -9,7 +9,7 @@ from bevel_tui.network.rules.gateway import NODE_PORTS
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.network import NODE_PORT_FIREWALL
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
-from bevel_tui.records.text import address_names
+from bevel_tui.text import address_names
 
 _RANGES_ANNOTATION = "service.beta.kubernetes.io/load-balancer-source-ranges"
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 
 from bevel_tui.network.model import Network
 from bevel_tui.records.preset_problem import PresetProblem, warning
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: Annotations used by the cloud controllers of Alibaba, AWS, DigitalOcean, Hetzner, Linode, Naver, Oracle, OpenStack,
 #: Scaleway and Vultr. Their names are similar enough for the same patterns to cover all of them.

@@ -12,7 +12,7 @@ from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
-from bevel_tui.records.text.spelling_suggestions import suggest_word
+from bevel_tui.text.spelling_suggestions import suggest_word
 
 #: namespaces used by Kubernetes, the gateways and bevel-tui
 RESERVED_NAMESPACES = {

@@ -8,12 +8,12 @@ import re
 from collections.abc import Iterator, Mapping
 
 from bevel_tui.network.model import Network
+from bevel_tui.platforms.common.image_registries import DOCKER_HUB_ALIASES, parse_registry_host
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.image_registries import DOCKER_HUB_ALIASES, parse_registry_host
 from bevel_tui.records.pods import PUBLIC_REGISTRIES, RESOURCE_FIELDS, Pods, PodSettings, Resources, Role
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
-from bevel_tui.records.text.quantities import quantity
+from bevel_tui.text.quantities import quantity
 
 #: pattern for chart values that are refused at any depth -> the reason or the alternative
 _REFUSED_VALUES = {

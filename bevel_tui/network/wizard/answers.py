@@ -30,7 +30,7 @@ from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.pods import merge_trees
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error
 from bevel_tui.records.survey import SurveyRow
-from bevel_tui.records.text.address_names import AUTO
+from bevel_tui.text.address_names import AUTO
 
 #: path prefix for answers that are not stored directly in a preset
 SWITCH = "~"

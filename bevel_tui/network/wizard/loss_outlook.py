@@ -13,7 +13,7 @@ from bevel_tui.network.surviving_layout import VoterLayout, describe_layout, fin
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS, Service
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 LossState = Literal["ok", "warning", "unknown"]
 

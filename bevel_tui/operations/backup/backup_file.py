@@ -20,8 +20,8 @@ from pydantic import BaseModel, Field, TypeAdapter
 from bevel_tui.operations.backup.key_files import parse_recipients, private_keys
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.records.text import text_files
-from bevel_tui.records.text.bounded_parsers import load_json
+from bevel_tui.text import text_files
+from bevel_tui.text.bounded_parsers import load_json
 
 FORMAT = "bevel-tui/backup/v1"
 #: the format of backups that include volumes or Vault secrets; older versions must refuse these, because they would

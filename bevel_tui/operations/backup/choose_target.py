@@ -12,7 +12,7 @@ from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.site_search import SiteSearch
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 
 async def choose_target(backup: Backup, kubeconfig: str | None, command: str) -> ContextChoice:

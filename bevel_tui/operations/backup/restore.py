@@ -37,7 +37,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, RESTORED
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 
 #: timeout in seconds for a pending deletion of the organization's namespace to finish
 _DELETION_TIMEOUT = 90.0

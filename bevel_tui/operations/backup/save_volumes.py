@@ -63,8 +63,8 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, SecretStep
-from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
+from bevel_tui.text.shell import kubectl
 
 #: a callback that receives progress messages
 ReportProgress = Callable[[str], None]

@@ -19,8 +19,8 @@ from bevel_tui.platforms.common.manifest_builders import meta
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.quantities import quantity
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.quantities import quantity
+from bevel_tui.text.shell import kubectl
 
 _VERSION = f"{SNAPSHOTS}/v1"
 #: timeouts in seconds for taking a snapshot, for the provider to store it, and for importing it into another cluster

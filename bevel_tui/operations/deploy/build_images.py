@@ -23,6 +23,7 @@ from bevel_tui.clusters.local_networks import find_by_context, list_local_networ
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.secret_references import environment_without_secrets
 from bevel_tui.clusters.socket_tables import SOCKET_TABLES, list_listening_ports
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.unplanned_steps import report_as_step
@@ -32,9 +33,8 @@ from bevel_tui.platforms.common.pod_roles import read_preset_env
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject, Workload
-from bevel_tui.records.preset_problem import printable
+from bevel_tui.text.printable import printable
 
 BUILDERS = ("docker", "podman", "buildah")
 #: The environment variable that selects the builder.

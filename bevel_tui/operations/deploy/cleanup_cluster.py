@@ -45,8 +45,8 @@ from bevel_tui.records.events import AnyEvent, Notice
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.steps import ObjectRef, Step
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import quoted
 
 
 @dataclass(frozen=True, slots=True)

@@ -33,8 +33,8 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import DATA_KEPT, NOTHING_INSTALLED, Notice
 from bevel_tui.records.steps import DnsStep, Step
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_all
+from bevel_tui.text.enumerations import join_names
 
 
 async def destroy_network(run: Run) -> bool:

@@ -11,6 +11,7 @@ from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.require_members import require_members
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
@@ -25,7 +26,6 @@ from bevel_tui.plan.step_queries import get_gateway_of
 from bevel_tui.reachability.dns.terraform import detect_provider
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.steps import DnsStep
 from bevel_tui.tasks import gather_all

@@ -21,7 +21,7 @@ from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.operations.deploy.run.run_lifecycle import Run

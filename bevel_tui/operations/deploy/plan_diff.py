@@ -19,6 +19,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.shared_connections import share_connections
+from bevel_tui.masking import harmless_values
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.build_images import read_versions
@@ -63,12 +64,11 @@ from bevel_tui.records.effects import (
     make_effect,
 )
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.masking import harmless_values
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
-from bevel_tui.records.text.differing_parts import cut_to_difference
-from bevel_tui.records.trees import map_leaves
+from bevel_tui.text.differing_parts import cut_to_difference
+from bevel_tui.text.json_trees import map_leaves
 
 #: The maximum number of values to show. The rest are only counted.
 LIMIT = 20

@@ -9,6 +9,7 @@ from dataclasses import replace
 from functools import partial
 from typing import cast
 
+from bevel_tui.charts.located_chart import LocatedChart
 from bevel_tui.clusters.cluster_values import fill_cluster_values, fill_object_values
 from bevel_tui.clusters.endpoint_addresses import find_address
 from bevel_tui.clusters.helm import bevel_release
@@ -43,7 +44,6 @@ from bevel_tui.plan.observed.step_questions import (
 )
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import JsonView, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ClusterFact, ReleaseStep

@@ -10,6 +10,7 @@ import re
 from collections.abc import Mapping
 from pathlib import Path
 
+from bevel_tui.charts.chart_files import Tree, templates
 from bevel_tui.network.model import Network
 from bevel_tui.operations.export import argocd, flux, helmfile, prerequisites, readme
 from bevel_tui.operations.export.handoffs import render_script, slug
@@ -22,7 +23,6 @@ from bevel_tui.operations.export.releases import (
     release_folder,
 )
 from bevel_tui.plan.graph import Plan
-from bevel_tui.records.chart_files import Tree, templates
 from bevel_tui.records.errors import BevelError, Code
 
 __all__ = ["ENGINES", "REPOSITORY", "ExportTarget", "list_manual_steps", "render_texts", "write_export"]

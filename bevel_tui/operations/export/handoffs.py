@@ -11,7 +11,7 @@ import re
 from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef
-from bevel_tui.records.text import shell
+from bevel_tui.text import shell
 
 
 def slug(handoff: HandoffStep) -> str:

@@ -22,7 +22,7 @@ from bevel_tui.records.steps import (
     SecretStep,
     SecretValue,
 )
-from bevel_tui.records.text import shell
+from bevel_tui.text import shell
 
 #: the Secret with a release's secret values, in the release's namespace
 VALUES_SECRET = "bevel-tui-values-{}"  # noqa: S105 - a name

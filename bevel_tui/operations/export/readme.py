@@ -13,7 +13,7 @@ from bevel_tui.platforms.registry import node_keys, platform
 from bevel_tui.records.gateways.node_ports import describe_forwarding
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import AddressStep, DnsStep, HandoffStep, KeysStep
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 
 TITLES = {"flux": "Flux", "argocd": "Argo CD", "helmfile": "helmfile"}
 

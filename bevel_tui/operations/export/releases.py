@@ -22,7 +22,7 @@ from bevel_tui.records.steps import (
     SecretValue,
     Step,
 )
-from bevel_tui.records.text import shell
+from bevel_tui.text import shell
 
 #: placeholder for values that must be looked up in the cluster
 FILL_IN = "FILL-IN"

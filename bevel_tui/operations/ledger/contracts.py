@@ -31,7 +31,8 @@ from bevel_tui.records.contracts import (
 )
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent, ReleaseApplied, RunFinished
-from bevel_tui.records.preset_problem import format_path, printable
+from bevel_tui.records.preset_problem import format_path
+from bevel_tui.text.printable import printable
 
 #: request fields that only some platforms support, mapped to their command-line options
 _OPTIONS = {

@@ -9,10 +9,10 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in
+from bevel_tui.kubernetes_objects.argocd import get_argocd_application
 from bevel_tui.plan.observed.installed_values import FLUX_NAME
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.organization_certificates import renewal_error
-from bevel_tui.records.argocd import get_argocd_application
 from bevel_tui.records.objects import JsonView, KubeObject
 
 

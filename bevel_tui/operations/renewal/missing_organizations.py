@@ -23,7 +23,7 @@ from bevel_tui.plan.observed.operators import find_own_names
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.renewal import Renewal
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def select_present(network: Network, silent: Collection[str]) -> Network:

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.clusters.jobs import JobFailed, name_job, run_job
+from bevel_tui.kubernetes_objects.restricted_job import MARK
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, RenewalSite
 from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.plan.pod_settings import apply_to_job
@@ -18,7 +19,6 @@ from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
 from bevel_tui.platforms.common.renewal.script_job import ScriptJob
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import Object
-from bevel_tui.records.restricted_job import MARK
 
 #: maximum number of log lines to read
 _MAX_LOG_LINES = 10_000

@@ -18,6 +18,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from bevel_tui.clusters.operation import evaluate_in
+from bevel_tui.kubernetes_objects.restricted_job import read_reports
 from bevel_tui.operations.renewal.enrolment import enrol_identities
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, reread_secrets
 from bevel_tui.operations.renewal.renewal_jobs import run_script, sign_with_ca
@@ -45,7 +46,6 @@ from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
 from bevel_tui.platforms.common.renewal.vault_job import refer_to_secret
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.restricted_job import read_reports
 
 #: suffix of the Secret entries that are staged until the CA issues a certificate
 _NEXT = ".next"

@@ -38,7 +38,7 @@ from bevel_tui.platforms.common.chain_files import ChainFiles, ChainPosition
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 
 _NO_BLOCKS = ChainPosition()
 #: the factor by which the same files may need more space in another file system

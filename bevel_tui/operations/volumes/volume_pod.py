@@ -21,6 +21,7 @@ from bevel_tui.clusters.jobs import JobFailed, delete_leftover_jobs, name_job, s
 from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.kube.exec_streams import CommandFailed, Produce, StreamCut, Write, retry_if_cut
 from bevel_tui.clusters.secret_references import Secrets
+from bevel_tui.kubernetes_objects.restricted_job import KEPT
 from bevel_tui.network.model import Network
 from bevel_tui.operations.object_parts import SCHEDULING, select_fields
 from bevel_tui.operations.volumes.gzip_reader import GzipReader
@@ -29,10 +30,9 @@ from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import MutableObject, Object, PodSpec
-from bevel_tui.records.restricted_job import KEPT
 from bevel_tui.records.steps import SecretStep
-from bevel_tui.records.text.shell import kubectl, read_script
 from bevel_tui.tasks import run_tasks
+from bevel_tui.text.shell import kubectl, read_script
 
 ROLE_COPY = "volume-copy"
 CONTAINER = "copy"

@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from bevel_tui.clusters.kube.guarded_client import is_irreplaceable
+from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.observed import stored_records
@@ -18,7 +19,6 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.actions import Action
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.objects import (
     KubeObject,
     Object,

@@ -12,8 +12,8 @@ from pathlib import Path
 from bevel_tui import locations
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.text.bounded_parsers import load_json
-from bevel_tui.records.text.text_files import read_lines
+from bevel_tui.text.bounded_parsers import load_json
+from bevel_tui.text.text_files import read_lines
 
 #: the `CheckResult.id` for a failed run; its facts are the network and the failed step's release
 LAST_RUN = "last-run"

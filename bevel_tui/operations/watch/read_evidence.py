@@ -11,10 +11,10 @@ from contextlib import asynccontextmanager
 
 from bevel_tui.clusters.kube.api_errors import ApiError, suppress_status
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.kubernetes_objects.kinds import find_kind
+from bevel_tui.masking.object_masking import list_secret_values
 from bevel_tui.operations.watch.watched_kinds import API_VERSION
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.kinds import find_kind
-from bevel_tui.records.masking.object_masking import list_secret_values
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, Object
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef

@@ -17,18 +17,18 @@ from bevel_tui.diagnosis.refused_deployments import explain_refusal, list_deploy
 from bevel_tui.diagnosis.relations.network_presence import find_deployed, list_observed_steps
 from bevel_tui.diagnosis.rules.dependencies import list_missing
 from bevel_tui.diagnosis.rules.manual_changes import find_consuming_pods
+from bevel_tui.kubernetes_objects.argocd import get_argocd_application
+from bevel_tui.kubernetes_objects.changed_objects import DELETED, describe_edit, name_object
 from bevel_tui.operations.watch.release_and_vault_details import list_revisions
 from bevel_tui.plan.decide.effects.access_rules import ACCESS_KINDS
 from bevel_tui.plan.decide.steps.manual_changes import restarts_pods
 from bevel_tui.plan.observed.release_records import SECRET_PREFIX
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.actions import Action
-from bevel_tui.records.argocd import get_argocd_application
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl
-from bevel_tui.records.kubernetes.changed_objects import DELETED, describe_edit, name_object
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, ReleaseState, Snapshot, object_key
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 #: a jq filter that removes the selector and the controller's labels, because the API server only accepts those it
 #: generated itself

@@ -19,15 +19,15 @@ from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 
 import bevel_tui
+from bevel_tui.diagnosis.snapshot_file import from_tree, to_tree
+from bevel_tui.masking.redaction import Redaction
 from bevel_tui.network.load import parse_stored
 from bevel_tui.plan import render
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis
-from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.records.snapshot_file import from_tree, to_tree
-from bevel_tui.records.text.text_files import replace_file
+from bevel_tui.text.text_files import replace_file
 
 
 def write(snapshot: Snapshot, diagnosis: Diagnosis, path: Path) -> tuple[str, ...]:

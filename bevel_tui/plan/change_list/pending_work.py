@@ -11,7 +11,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.effects import locate_in_cluster
 from bevel_tui.records.steps import Step
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 class PendingWork:

@@ -10,6 +10,8 @@ from typing import Any, NamedTuple
 
 from pydantic import BaseModel
 
+from bevel_tui.masking.harmless_values import is_harmless, is_secret_field
+from bevel_tui.masking.redaction import mask_text
 from bevel_tui.network.changed_fields import ChangedField, list_changed_fields
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
@@ -17,9 +19,7 @@ from bevel_tui.plan.masked_json import MASK, is_secret_key
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.fields import SecretRef
-from bevel_tui.records.masking.harmless_values import is_harmless, is_secret_field
-from bevel_tui.records.masking.redaction import mask_text
-from bevel_tui.records.text.differing_parts import cut_to_difference
+from bevel_tui.text.differing_parts import cut_to_difference
 
 _UNSET = "not set"
 _MAX_VALUE_CHARS = 60

@@ -27,7 +27,7 @@ from bevel_tui.plan.unapplied_changes import has_changed
 from bevel_tui.platforms.common.step_ids import RELEASE_PURPOSES
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.steps import ReleaseStep, Step
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: what each kind of step changes, except for releases
 _STEP_SUBJECTS = {

@@ -8,7 +8,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.platforms.common.absence import ORGANIZATION_NEEDED
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def explain_absence(

@@ -12,6 +12,7 @@ from dataclasses import replace
 from ipaddress import IPv4Address
 from typing import NoReturn
 
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import set_undecided_domains, use_recorded_domains
 from bevel_tui.plan.decide.proposal import Proposal
@@ -27,9 +28,8 @@ from bevel_tui.reachability.gateway_addresses import (
     is_ip,
 )
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
-from bevel_tui.records.text import address_names
+from bevel_tui.text import address_names
 
 _OWN_DOMAIN = "Alternatively, set your own domain for the cluster in the preset: clusters[].domain."
 

@@ -23,8 +23,8 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import Step
-from bevel_tui.records.text.address_names import is_placeholder
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.address_names import is_placeholder
+from bevel_tui.text.shell import quoted
 
 #: platform settings that distinguish one ledger from another
 _LEDGER_SETTINGS = ("type", "consensus", "chain_id", "network_id", "chain")

@@ -35,7 +35,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import LAST_COPY_DELETED, Notice
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, Step
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.shell import kubectl, quoted
 
 _SNAPSHOT_API = "snapshot.storage.k8s.io/v1"
 #: the ``--allow-destructive`` value with which the user confirms that no external-dns will delete the live DNS records

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
+from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.plan.decide.absence.missing_nodes import check_missing_nodes, exempt_running_nodes
 from bevel_tui.plan.decide.absence.needed_organizations import require_step_needs, require_useful_run
 from bevel_tui.plan.decide.auto_domains import check_missing_addresses
@@ -25,7 +26,6 @@ from bevel_tui.plan.decide.steps.step_actions import add_decisions
 from bevel_tui.plan.decide.storage_formats import check_storage_formats
 from bevel_tui.plan.observed.observed_state import NotObserved
 from bevel_tui.records.events import Notice
-from bevel_tui.records.kubernetes.permit import Permit
 
 Rule = Callable[[Proposal], Proposal]
 

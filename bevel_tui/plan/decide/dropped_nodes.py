@@ -15,7 +15,7 @@ from bevel_tui.platforms.common.membership import list_nodes, list_nodes_with_ke
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.steps import NamespaceStep, ReleaseStep, Step
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def find_uninstalled_nodes(

@@ -29,8 +29,8 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import CommandAccess, bevel_tui_command
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl
 
 
 def list_additions_to_forks(proposal: Proposal) -> list[Effect]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Collection, Iterable, Sequence
 
+from bevel_tui.kubernetes_objects.kinds import find_kind
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each, collect_each
@@ -17,10 +18,9 @@ from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.gateways.routes import read_routes
-from bevel_tui.records.kubernetes.kinds import find_kind
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
-from bevel_tui.records.text import address_names
+from bevel_tui.text import address_names
 
 _INGRESS = ("networking.k8s.io/v1", "Ingress")
 _CRD = "CustomResourceDefinition"

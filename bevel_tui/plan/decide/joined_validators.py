@@ -14,7 +14,7 @@ from bevel_tui.plan.observed.observed_state import NoAnswer
 from bevel_tui.platforms.common.membership import OTHER_CHAIN, QUORUM
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect, make_effect
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def list_replaced_validators(proposal: Proposal) -> list[Effect]:

@@ -11,10 +11,10 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.kubernetes_objects.permit import Permit, Verb
 from bevel_tui.plan.decide.gate_table import Refusal, load_rules
 from bevel_tui.records.effects import Action, ConsentNeededError, Effect
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.kubernetes.permit import Permit, Verb
 
 #: maximum number of reasons listed in a refusal
 _MAX_REASONS = 20

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness, is_being_deleted
 from bevel_tui.network import membership
 from bevel_tui.network.change_rules import is_in_genesis
 from bevel_tui.network.model import Network, Organization
@@ -47,11 +48,10 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import nodes, releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, Fact
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness, is_being_deleted
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.shell import kubectl, quoted
 
 #: roles whose nodes are not identified by their keys to other nodes
 _REPLACEABLE = frozenset({"member", "peer"})

@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the `Effect.code` of the sentence about the voters that a command leaves
 VOTERS_AFTERWARDS = "voters-afterwards"

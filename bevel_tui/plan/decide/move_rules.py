@@ -31,7 +31,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 
 @dataclass(frozen=True, slots=True)

@@ -26,7 +26,7 @@ from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.labels import NETWORK, STOPPED, UNFINISHED, is_ours
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.shell import kubectl, quoted
 
 #: the `CheckResult.code` for each refused action; any other action is reported as a loss
 _CODES = {

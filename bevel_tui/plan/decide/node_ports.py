@@ -16,7 +16,7 @@ from bevel_tui.records.gateways.node_ports import describe_forwarding, format_fo
 from bevel_tui.records.network import NODE_PORT_FIREWALL
 from bevel_tui.records.objects import KubeService, Object
 from bevel_tui.records.steps import AddressStep, DnsStep, ReleaseStep, Step
-from bevel_tui.records.text import address_names
+from bevel_tui.text import address_names
 
 
 def check_gateway_node_ports(proposal: Proposal) -> Proposal:

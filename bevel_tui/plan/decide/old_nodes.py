@@ -18,8 +18,8 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Pod, Workload
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl, quoted
 
 #: the ``--allow-destructive`` value with which the user confirms that the old nodes are down and will stay down
 OLD_NODES = "old-nodes"

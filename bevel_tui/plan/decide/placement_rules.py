@@ -17,7 +17,7 @@ from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.network_record import founding_name
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.shell import kubectl, quoted
 
 
 class _Explanation(NamedTuple):

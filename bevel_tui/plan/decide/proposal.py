@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple
 
+from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.node_effects import NodeChange
@@ -28,7 +29,6 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.effects import Effect, ShownEffects
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
-from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, NamespaceStep, Step
 

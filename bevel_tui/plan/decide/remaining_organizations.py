@@ -32,7 +32,7 @@ from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the `Effect.code` for a ledger service that has no quorum after the run
 LEDGER_STOPS = "ledger-stops"

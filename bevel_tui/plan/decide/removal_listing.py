@@ -13,7 +13,7 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.records.events import REMOVAL_LISTED, Notice
 from bevel_tui.records.steps import DnsStep, NamespaceStep, Step
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def list_removals(proposal: Proposal) -> list[Notice]:

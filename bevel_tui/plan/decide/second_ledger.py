@@ -14,8 +14,8 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl, quoted
 
 #: the ``--allow-destructive`` value that permits starting a node with a volume that may lack the newest data
 OLDER_VOLUME = "older-volume"

@@ -24,7 +24,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
-from bevel_tui.records.text.address_ranges import is_within
+from bevel_tui.text.address_ranges import is_within
 
 #: the chart origins of gateway releases, which networks can share
 EDGE = frozenset({"gateways", "own"})

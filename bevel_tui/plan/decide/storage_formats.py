@@ -15,7 +15,7 @@ from bevel_tui.platforms.common.volumes import StorageFormat
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the ``--allow-destructive`` value for a volume whose recorded format is wrong
 _CONSENT = "storage-format"

@@ -24,7 +24,7 @@ from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import Step
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the value of `Effect.code`
 UNKNOWN_VOTERS = "unknown-voters"

@@ -23,7 +23,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def list_forgotten_nodes(proposal: Proposal) -> list[Effect]:

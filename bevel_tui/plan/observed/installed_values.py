@@ -10,8 +10,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from bevel_tui.kubernetes_objects.argocd import MANAGER, TRACKING
 from bevel_tui.plan.observed.release_records import unpacked, unreadable_record
-from bevel_tui.records.argocd import MANAGER, TRACKING
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 
 FLUX = "Flux"

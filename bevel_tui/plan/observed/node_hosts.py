@@ -10,7 +10,7 @@ import math
 from collections.abc import Hashable, Sequence
 
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.text.quantities import number
+from bevel_tui.text.quantities import number
 
 
 def has_hidden_limit(node: KubeObject) -> bool:

@@ -10,6 +10,7 @@ import contextlib
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.network.defaults import assume_running, resolve_defaults
 from bevel_tui.network.history import RecordedState, Stage, of_data
 from bevel_tui.network.load import parse_stored
@@ -26,7 +27,6 @@ from bevel_tui.platforms.common.service_names import is_naming_omitted, keep_ful
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.release_revision import Record

@@ -18,7 +18,7 @@ import yaml
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.text_files import decompress
+from bevel_tui.text.text_files import decompress
 
 #: maximum size of a decompressed record in bytes; a 1 MiB Secret can hold several MiB of manifests
 RECORD_SIZE = 64 << 20

@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol, TypeVar
 
+from bevel_tui.charts.located_chart import LocatedChart
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import Question
-from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import DnsStep, HandoffStep, ReleaseStep, SecretStep

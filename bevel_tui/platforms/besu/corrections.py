@@ -11,6 +11,7 @@ from __future__ import annotations
 from dataclasses import replace
 from itertools import pairwise
 
+from bevel_tui.charts.corrections import Correction, mark_correction
 from bevel_tui.platforms.besu import allowlist, versions
 from bevel_tui.platforms.besu.peer_limit import raise_peer_limit
 from bevel_tui.platforms.common.container_changes import ContainerChange, correct_containers, correct_root
@@ -27,7 +28,6 @@ from bevel_tui.platforms.ethereum.patch_names import (
     SETTINGS_CHECKSUM,
     STARTUP_PROBE,
 )
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network
 from bevel_tui.records.pods import Role
 from bevel_tui.records.steps import ReleaseStep

@@ -10,6 +10,7 @@ import base64
 import hashlib
 import json
 
+from bevel_tui.charts.pod_behaviour import ChartBehaviour, ChartFile, init_container, server_container
 from bevel_tui.platforms.besu import allowlist, chain_rules, corrections, versions
 from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
 from bevel_tui.platforms.besu.founding import ADDRESS_FOLDER, ADDRESS_VARIABLE
@@ -43,7 +44,6 @@ from bevel_tui.platforms.ethereum.patch_names import (
     STARTUP_PROBE,
 )
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile, init_container, server_container
 from bevel_tui.records.steps import ReleaseStep
 
 BEHAVIOURS: dict[str, ChartBehaviour] = charts(

@@ -13,6 +13,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import get_args
 
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.platforms.besu import observed_rules
 from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_rollout_seconds
 from bevel_tui.platforms.besu.founding import can_share_genesis
@@ -28,7 +29,6 @@ from bevel_tui.platforms.ethereum.consensus_limits import can_vote_back, count_v
 from bevel_tui.platforms.ethereum.history import ValidatorHistory
 from bevel_tui.platforms.ethereum.names import besu_roles, releases
 from bevel_tui.records.chain_head import ChainHead
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView, Object, Workload
 from bevel_tui.records.steps import ObjectRef

@@ -9,14 +9,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from bevel_tui.charts.pod_behaviour import ChartBehaviour, ChartFile, describe_pods, job_container
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import TEMPORARY_FOLDER, TOOLS_IMAGE
 from bevel_tui.platforms.common.ledger_manifests import build_job
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile, describe_pods, job_container
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 CHART = "besu-membership"
 VERSION = "1.0.0"

@@ -10,8 +10,8 @@ from __future__ import annotations
 from dataclasses import replace
 from itertools import pairwise
 
+from bevel_tui.charts.corrections import Correction, mark_correction
 from bevel_tui.platforms.ethereum.names import besu_roles
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.pods import Role

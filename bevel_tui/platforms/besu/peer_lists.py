@@ -12,9 +12,9 @@ from collections.abc import Callable, Iterable, Mapping
 from bevel_tui.platforms.besu.membership_chart import CHART, NODES_KEY
 from bevel_tui.platforms.besu.partners.external_nodes import MARK
 from bevel_tui.platforms.common.peer_lists import PeerListDrift
-from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.printable import printable
 
 _PEERS = "besu-peers"
 

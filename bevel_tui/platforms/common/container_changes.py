@@ -14,13 +14,13 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from importlib import resources
 
+from bevel_tui.charts.chart_files import PatchMismatchError, Tree, templates
+from bevel_tui.charts.corrections import Correction, mark_correction
 from bevel_tui.platforms.common.pod_policy import POD_POLICY, list_containers, list_other_variables
-from bevel_tui.records.chart_files import PatchMismatchError, Tree, templates
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import ContainerSpec, JsonView, MutableObject, Object, Workload
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
-from bevel_tui.records.text.shell import read_script
-from bevel_tui.records.trees import copy_tree
+from bevel_tui.text.json_trees import copy_tree
+from bevel_tui.text.shell import read_script
 
 CONTAINER_CHANGES = "container-changes"
 NO_DOWNLOADS = "no-downloads"

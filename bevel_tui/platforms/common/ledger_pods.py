@@ -16,7 +16,7 @@ from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 #: Shell functions for reader scripts. `follow_nodes` is the main loop, and requires the script to define `height_of
 #: NODE`, `number_of HASH`, `time_of NUMBER`, `print_block NUMBER` (which fails if the node does not have the block yet)

@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
+from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.records.gateways.facts import AMBASSADOR_API
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.pod_behaviour import ChartFile
 
 RBAC = "rbac.authorization.k8s.io/v1"
 READ_WRITE_ONCE = ["ReadWriteOnce"]

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol
 from bevel_tui.records.steps import ObjectRef
 
 if TYPE_CHECKING:
+    from bevel_tui.charts.pod_behaviour import ChartBehaviour
     from bevel_tui.platforms.common.access.contract_access import ContractAccess
     from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
     from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, Description
@@ -30,7 +31,6 @@ if TYPE_CHECKING:
     from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
     from bevel_tui.records.network import Network, Organization
     from bevel_tui.records.objects import Object
-    from bevel_tui.records.pod_behaviour import ChartBehaviour
     from bevel_tui.records.preset_problem import PresetProblem
     from bevel_tui.records.steps import Endpoint, ReleaseStep, Step, StepNeed
 

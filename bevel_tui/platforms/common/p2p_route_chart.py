@@ -6,10 +6,10 @@ must see the node's own certificate.
 
 from __future__ import annotations
 
+from bevel_tui.charts.pod_behaviour import describe_pods
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.ledger_manifests import build_tcp_route
 from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import describe_pods
 from bevel_tui.records.steps import ReleaseStep
 
 VERSION = "1.0.0"

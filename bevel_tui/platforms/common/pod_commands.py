@@ -20,10 +20,10 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Protocol
 
+from bevel_tui.kubernetes_objects.restricted_job import JobVolume
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.restricted_job import JobVolume
 
 if TYPE_CHECKING:
     from bevel_tui.records.network import Network

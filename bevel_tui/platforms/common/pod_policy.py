@@ -18,10 +18,10 @@ from dataclasses import dataclass, replace
 from importlib import resources
 from typing import Any
 
-from bevel_tui.records.chart_files import PatchMismatchError, Tree, templates
+from bevel_tui.charts.chart_files import PatchMismatchError, Tree, templates
 from bevel_tui.records.objects import TOKEN_FOLDER, ContainerSpec, JsonView, KubeObject, MutableObject, Object, PodSpec
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.trees import copy_tree
+from bevel_tui.text.json_trees import copy_tree
 
 POD_POLICY = "pod-policy"
 NO_TRACING = "no-tracing"

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, Literal
 
+from bevel_tui.charts.pod_behaviour import ChartBehaviour
 from bevel_tui.platforms.common.numbers import stringify_large_numbers
 from bevel_tui.platforms.common.organizations import namespace_of, place_step
 from bevel_tui.platforms.common.shared_chart_values import VAULT_CA, placement_values
@@ -15,7 +16,6 @@ from bevel_tui.platforms.common.step_ids import address_step_id, gateway_crds_id
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import ContainerSpec, Object, Workload
-from bevel_tui.records.pod_behaviour import ChartBehaviour
 from bevel_tui.records.steps import (
     Expected,
     NamespaceStep,

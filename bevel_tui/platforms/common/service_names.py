@@ -11,8 +11,8 @@ from typing import Annotated, Literal
 
 from pydantic import Field
 
+from bevel_tui.kubernetes_objects.cluster_dns import DEFAULT_DOMAIN
 from bevel_tui.records.effects import GENESIS, Effect
-from bevel_tui.records.kubernetes.cluster_dns import DEFAULT_DOMAIN
 from bevel_tui.records.network import Network
 
 #: the field in `platform`, for the ledgers that support short names

@@ -9,10 +9,10 @@ import json
 from collections.abc import Mapping, Sequence
 from functools import partial
 
+from bevel_tui.charts.pod_behaviour import job_container
 from bevel_tui.platforms.common import container_changes, manifest_builders
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.records.objects import KubeObject, MutableObject
-from bevel_tui.records.pod_behaviour import job_container
 
 #: several hooks and Jobs ignore image.pullSecret, so a patch adds it to the namespace's ServiceAccount
 ACCOUNT_PULL_SECRET = "account-pull-secret"  # noqa: S105 - the name of a patch

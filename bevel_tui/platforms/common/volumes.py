@@ -13,7 +13,7 @@ from typing import Literal
 from bevel_tui.records.network import Cluster, Network
 from bevel_tui.records.objects import JsonView, KubeObject, Object, Workload
 from bevel_tui.records.pods import Role
-from bevel_tui.records.trees import copy_tree
+from bevel_tui.text.json_trees import copy_tree
 
 #: name of the `use_cluster_class` patch
 CLUSTER_CLASS = "cluster-storage-class"

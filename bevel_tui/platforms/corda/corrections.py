@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from bevel_tui.charts.corrections import Correction, mark_correction
 from bevel_tui.platforms.common.container_changes import ContainerChange, correct_containers
 from bevel_tui.platforms.corda.expected_node_objects import NODE_CONTAINER, NOTARY_RETRY, TOKENLESS_LOGS
 from bevel_tui.platforms.corda.names import P2P_PORT
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.steps import ReleaseStep
 
 SLOW_START_PROBES = Correction(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.platforms.common import manifest_builders, p2p_route_chart, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.ledger_manifests import build_host, build_tls_context
@@ -9,7 +10,6 @@ from bevel_tui.platforms.corda import chart_parts, notary_registration
 from bevel_tui.platforms.corda.expected_node_objects import node
 from bevel_tui.platforms.corda.names import P2P_ROUTE
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.pod_behaviour import ChartFile
 from bevel_tui.records.steps import ReleaseStep
 
 #: the chart files that handoffs provide, keyed by the Secret that holds each file

@@ -5,13 +5,7 @@ The durations are nominal: long enough to show the order of events, but short en
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common import p2p_route_chart
-from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
-from bevel_tui.platforms.corda import notary_registration
-from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
-from bevel_tui.platforms.corda.expected_node_objects import NODE_INFO_CONTAINER, STORE_KEYS_CONTAINER
-from bevel_tui.platforms.corda.names import P2P_ROUTE
-from bevel_tui.records.pod_behaviour import (
+from bevel_tui.charts.pod_behaviour import (
     Behaviour,
     ChartBehaviour,
     ServedPort,
@@ -20,6 +14,12 @@ from bevel_tui.records.pod_behaviour import (
     job_container,
     server_container,
 )
+from bevel_tui.platforms.common import p2p_route_chart
+from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
+from bevel_tui.platforms.corda import notary_registration
+from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
+from bevel_tui.platforms.corda.expected_node_objects import NODE_INFO_CONTAINER, STORE_KEYS_CONTAINER
+from bevel_tui.platforms.corda.names import P2P_ROUTE
 
 INIT_VERSION = "1.0.0"
 SERVICE_VERSION = "1.0.0"

@@ -7,13 +7,13 @@ the founder, whose Job logs in from inside the cluster.
 
 from __future__ import annotations
 
+from bevel_tui.charts.pod_behaviour import describe_pods, job_container
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.corda.chart_parts import NMS_TLS
 from bevel_tui.platforms.corda.passwords import ADMIN_SAMPLE
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.records.pod_behaviour import describe_pods, job_container
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 CHART = "corda-notary-registration"
 CONTAINER = "register-notary"

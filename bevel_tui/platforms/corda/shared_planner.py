@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Any, Literal, NamedTuple
 
+from bevel_tui.charts.patches import select_patches
 from bevel_tui.platforms.common import p2p_route_chart, release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
@@ -25,7 +26,6 @@ from bevel_tui.platforms.corda.patches import table
 from bevel_tui.platforms.corda.settings import Corda, CordaEnterprise
 from bevel_tui.platforms.network_planner import NetworkPlanner
 from bevel_tui.records.network import Organization
-from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import (
     Endpoint,
     HandoffStep,

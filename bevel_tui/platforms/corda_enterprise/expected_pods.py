@@ -2,11 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common import p2p_route_chart
-from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
-from bevel_tui.platforms.corda.expected_pods import TLS
-from bevel_tui.platforms.corda.names import P2P_ROUTE
-from bevel_tui.records.pod_behaviour import (
+from bevel_tui.charts.pod_behaviour import (
     Behaviour,
     ChartBehaviour,
     ServedPort,
@@ -15,6 +11,10 @@ from bevel_tui.records.pod_behaviour import (
     job_container,
     server_container,
 )
+from bevel_tui.platforms.common import p2p_route_chart
+from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
+from bevel_tui.platforms.corda.expected_pods import TLS
+from bevel_tui.platforms.corda.names import P2P_ROUTE
 
 VERSION = "1.0.0"
 

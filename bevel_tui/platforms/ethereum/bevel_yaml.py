@@ -27,8 +27,8 @@ from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Organization
-from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text import spelling_suggestions
+from bevel_tui.text import spelling_suggestions
+from bevel_tui.text.printable import printable
 
 #: network.config.consensus -> platform.consensus
 CONSENSUS = {"besu": {"ibft": "ibft2", "qbft": "qbft", "clique": "clique"}, "quorum": {"ibft": "ibft", "qbft": "qbft"}}

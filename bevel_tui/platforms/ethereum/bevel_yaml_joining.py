@@ -10,7 +10,7 @@ from pydantic import ValidationError
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform, YamlImport, YamlValue
 from bevel_tui.platforms.ethereum.besu_settings import Besu, ExternalNode
 from bevel_tui.platforms.ethereum.genesis_file import GenesisFile
-from bevel_tui.records.text.bounded_parsers import load_json
+from bevel_tui.text.bounded_parsers import load_json
 
 _NO_TESSERA = "Tessera is not supported when joining a chain, so the preset has no private transactions"
 _MISSING_FILES = (

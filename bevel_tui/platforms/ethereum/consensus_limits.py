@@ -10,7 +10,7 @@ from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: seconds between blocks on an idle GoQuorum chain with QBFT (quorum-genesis, emptyBlockPeriod)
 EMPTY_BLOCK_PERIOD = 60

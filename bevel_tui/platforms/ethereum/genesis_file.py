@@ -14,8 +14,8 @@ from collections.abc import Callable, Container, Mapping
 from functools import cached_property
 from typing import Any, NamedTuple
 
-from bevel_tui.records.partner_file import PartnerFile
-from bevel_tui.records.preset_problem import printable
+from bevel_tui.platforms.common.partner_file import PartnerFile
+from bevel_tui.text.printable import printable
 
 #: Besu's tutorials put private keys next to the funded accounts, and a comment may contain one too.
 _PRIVATE_FIELD = re.compile(r"priv(ate)?.?key|secret|mnemonic|password|comment", re.IGNORECASE)

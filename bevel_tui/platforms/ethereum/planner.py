@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any, ClassVar
 
+from bevel_tui.charts.patches import Row, select_patches
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import domain_of, founder, is_joining, namespace_of, place_handoff
@@ -44,7 +45,6 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import (
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.network_planner import NetworkPlanner
 from bevel_tui.records.network import Organization
-from bevel_tui.records.patches import Row, select_patches
 from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, Produced, ReleaseStep, Step, StepNeed
 
 #: patches that only affect a node's pre-install hook

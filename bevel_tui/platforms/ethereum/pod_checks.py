@@ -21,7 +21,7 @@ from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 __all__ = ["compare", "evaluate", "questions", "should_retry"]
 

@@ -28,8 +28,8 @@ from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import read_script
 
 ROLE = "ethereum-transaction"
 

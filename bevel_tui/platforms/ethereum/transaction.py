@@ -19,8 +19,8 @@ from bevel_tui.reachability.ledger_probes import TRANSACTION, NodeInterface
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import build_json_request
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_or_stop
+from bevel_tui.text.enumerations import join_names
 
 #: the gas cost of a plain transfer (Ethereum yellow paper, G_transaction)
 GAS = 21000

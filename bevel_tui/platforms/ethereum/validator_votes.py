@@ -14,6 +14,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from bevel_tui.charts.patches import select_patches
+from bevel_tui.charts.pod_behaviour import ChartBehaviour, describe_pods, job_container
 from bevel_tui.platforms.common import manifest_builders, release_steps, shared_chart_values, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.ledger_manifests import HOOKS_IMAGE
@@ -30,8 +32,6 @@ from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
-from bevel_tui.records.patches import select_patches
-from bevel_tui.records.pod_behaviour import ChartBehaviour, describe_pods, job_container
 from bevel_tui.records.steps import EarlierForm, ObjectRef, ObjectValue, ReleaseStep, Step
 
 BESU_CHART = "besu-propose-validator"

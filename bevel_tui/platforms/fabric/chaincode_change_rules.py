@@ -18,7 +18,7 @@ from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.records.effects import CONTRACT, Effect, make_effect
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import format_path
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def list_chaincode_effects(recorded_state: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:

@@ -49,7 +49,7 @@ from bevel_tui.platforms.fabric.renewal.users import list_users
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.effects import CHANNEL, GENESIS, USER, Effect, make_effect
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

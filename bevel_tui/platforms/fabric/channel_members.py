@@ -29,7 +29,7 @@ from bevel_tui.platforms.fabric.names import (
     orderer_name,
 )
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the participants or orderers that each channel was created with
 NamesByChannel = Mapping[str, tuple[str, ...]]

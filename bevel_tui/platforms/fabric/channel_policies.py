@@ -18,7 +18,7 @@ from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_all_par
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.records.effects import CONTRACT, Effect, make_effect
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: prefix of the consent names that accept a shortage of endorsers; the chaincode's name follows
 ENDORSERS = "endorsers/"

@@ -12,8 +12,8 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Any, TypeVar
 
+from bevel_tui.platforms.common.partner_file import PartnerFile
 from bevel_tui.platforms.fabric.msp import CHANNEL_PARTS, Msp, MspPart
-from bevel_tui.records.partner_file import PartnerFile
 
 _POLICIES = ("Admins", "Endorsement", "Readers", "Writers")
 _ROLES = ("MEMBER", "ADMIN", "CLIENT", "PEER", "ORDERER")

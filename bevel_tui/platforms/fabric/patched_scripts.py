@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.fabric import definitions
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 COLLECTIONS_FILE = "/opt/pdc/collections_config.json"
 SERVER_PROBE = {"tcpSocket": {"port": 9999}, "periodSeconds": 2}

@@ -11,8 +11,8 @@ from bevel_tui.platforms.fabric.partners import preset_rules
 from bevel_tui.platforms.fabric.settings import Channel, Fabric, FabricRoles
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.spelling_suggestions import suggest_word
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.spelling_suggestions import suggest_word
 
 #: attributes that both fabric-ca-client (`--csr.names`) and the chart's openssl support [fabric-ca: clientconfig]
 CA_SUBJECT_KEYS = ("C", "ST", "L", "O", "OU")

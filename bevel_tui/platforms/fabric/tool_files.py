@@ -14,7 +14,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 __all__ = ["list_partner_folders", "read_identity_files", "read_partner_files"]
 

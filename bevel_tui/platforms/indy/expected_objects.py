@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.ledger_manifests import (
@@ -21,7 +22,6 @@ from bevel_tui.platforms.common.ledger_manifests import (
 )
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.records.objects import JsonView, MutableObject, Object
-from bevel_tui.records.pod_behaviour import ChartFile
 from bevel_tui.records.steps import ReleaseStep
 
 LEDGER_TXN = "ghcr.io/hyperledger/bevel-indy-ledger-txn:latest"

@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
+from bevel_tui.charts.patches import select_patches
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.container_changes import (
     BEVEL_ALPINE,
@@ -30,7 +31,6 @@ from bevel_tui.platforms.indy.names import CLIENTS, indy_roles, releases, truste
 from bevel_tui.platforms.indy.patches import table
 from bevel_tui.platforms.network_planner import NetworkPlanner
 from bevel_tui.records.network import Organization
-from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import (
     ClusterFact,
     EarlierForm,

@@ -26,9 +26,9 @@ from bevel_tui.platforms.indy.expected_objects import LEDGER_TXN
 from bevel_tui.platforms.indy.names import indy_roles
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import read_script
 from bevel_tui.tasks import gather_all
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import read_script
 
 if TYPE_CHECKING:
     from bevel_tui.records.network import Network, Organization

@@ -6,6 +6,7 @@ Bevel v1.3.0, with bevel-tui's patches applied.
 
 from __future__ import annotations
 
+from bevel_tui.charts.pod_behaviour import ChartBehaviour, ChartFile
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.shared_names import untruncated_name
@@ -22,7 +23,6 @@ from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import rende
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
 from bevel_tui.platforms.ethereum.rpc_interfaces import LOCKED_ACCOUNT
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.pod_behaviour import ChartBehaviour, ChartFile
 from bevel_tui.records.steps import ReleaseStep
 
 BEHAVIOURS: dict[str, ChartBehaviour] = charts("quorum", container=r"quorum-node-.+-quorum")

@@ -9,9 +9,9 @@ from __future__ import annotations
 from dataclasses import replace
 from itertools import pairwise
 
+from bevel_tui.charts.corrections import Correction, mark_correction
 from bevel_tui.platforms.ethereum.names import ethereum_roles
 from bevel_tui.platforms.quorum.expected_objects import MAX_PEERS
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ReleaseStep
 

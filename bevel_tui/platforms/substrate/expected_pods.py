@@ -5,9 +5,7 @@ The durations are nominal: long enough to show the order of events, but short en
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
-from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
-from bevel_tui.records.pod_behaviour import (
+from bevel_tui.charts.pod_behaviour import (
     ChartBehaviour,
     Consensus,
     ServedPort,
@@ -16,6 +14,8 @@ from bevel_tui.records.pod_behaviour import (
     job_container,
     server_container,
 )
+from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
+from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
 
 VERSION = "1.1.0"
 

@@ -5,7 +5,7 @@ In addition to the messages of `ledger_pods.FUNCTIONS`, it prints ``block HASH``
 
 from __future__ import annotations
 
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 ROLE = "substrate-ledger"
 

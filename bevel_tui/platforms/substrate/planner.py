@@ -18,6 +18,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from bevel_tui.charts.patches import select_patches
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.container_changes import (
     BEVEL_ALPINE,
@@ -52,7 +53,6 @@ from bevel_tui.platforms.substrate.expected_pods import BEHAVIOURS
 from bevel_tui.platforms.substrate.patches import table
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView, Object
-from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import (
     ContainerLog,
     Endpoint,

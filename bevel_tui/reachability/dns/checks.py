@@ -24,8 +24,8 @@ from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.records.checks import CheckStatus
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.records.text import address_names
 from bevel_tui.tasks import gather_or_stop
+from bevel_tui.text import address_names
 
 ONLY_INSIDE = "dns-only-inside"
 ONLY_INSIDE_REMEDY = "The nodes are not affected. To use the ledger from this machine, connect it to the clusters' network and use its resolver."

@@ -15,7 +15,7 @@ from bevel_tui.reachability.dns_records import is_ip, normalize_address, normali
 from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
 from bevel_tui.reachability.remedies import NO_AUTHORITY_REMEDY, Remedies
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.text import address_names
+from bevel_tui.text import address_names
 
 #: https://www.cloudflare.com/ips/
 _CLOUDFLARE = tuple(

@@ -10,7 +10,7 @@ import json
 import re
 from collections.abc import Sequence
 
-from bevel_tui.records.masking.redaction import Redaction
+from bevel_tui.masking.redaction import Redaction
 
 #: the maximum length of an error, because cloud providers' errors can include an entire response
 _LENGTH = 400

@@ -17,7 +17,7 @@ from bevel_tui.reachability.dns_records import is_in_domain, zone_line
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import DnsChange, DnsWaiting
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.shell import kubectl, quoted
 
 Form = Literal["table", "zone", "route53", "azure", "gcp", "digitalocean", "external-dns", "nsupdate", "terraform"]
 FORMS: tuple[Form, ...] = get_args(Form)

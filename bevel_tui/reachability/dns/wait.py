@@ -22,8 +22,8 @@ from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns_records import is_ip, records, resolves_to_gateway, zone_lines
 from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choose_addresses, describe_unpublishable
 from bevel_tui.records.events import DnsChange, DnsRecord
-from bevel_tui.records.text import address_names
 from bevel_tui.tasks import gather_or_stop
+from bevel_tui.text import address_names
 
 Mode = Literal["manual", "external-dns", "rfc2136", "skip"]
 

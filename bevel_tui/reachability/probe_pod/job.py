@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from bevel_tui.kubernetes_objects.restricted_job import restricted_job
 from bevel_tui.reachability.probe_pod.script import PARALLEL, SCRIPT, HopProbe, HostProbe
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.records.restricted_job import restricted_job
 
 #: the label on the Job and its pod, which the cleanup uses to find them
 ROLE = "bevel-tui.dev/role"

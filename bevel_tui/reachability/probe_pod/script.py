@@ -12,8 +12,8 @@ from dataclasses import dataclass, field, replace
 from typing import Literal, get_args
 
 from bevel_tui.reachability.protocols.address_families import is_dual_stack, name_family
-from bevel_tui.records.text.shell import read_script
 from bevel_tui.records.trace import OUTCOME_WORDS, HopOutcome
+from bevel_tui.text.shell import read_script
 
 #: the prefix of the script's output lines; all other log lines are ignored
 MARK = "bevel-tui-probe/1"

@@ -10,11 +10,11 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
+from bevel_tui.kubernetes_objects.cluster_dns import DEFAULT_DOMAIN
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_TOOL, TIMED_OUT, HostProbe, Try
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.kubernetes.cluster_dns import DEFAULT_DOMAIN
 from bevel_tui.records.steps import Endpoint
 
 _WORDS = {

@@ -21,7 +21,7 @@ from bevel_tui.records.gateways.routes import Backend, Route, advise_listener, c
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 _REDEPLOY = (
     "Deploy again to create a missing object. If it was modified, `bevel-tui diagnose` shows how to undo the change."

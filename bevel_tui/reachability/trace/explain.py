@@ -17,9 +17,9 @@ from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import CommandAccess, kubectl
 from bevel_tui.records.gateways.node_ports import format_forwarding
 from bevel_tui.records.remedy import Basis, Explanation, Remedy
-from bevel_tui.records.text import address_names
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.trace import LOST, OUTCOME_WORDS, UNCONNECTED, HopAttempt, HopKind, HopOutcome, PathTrace
+from bevel_tui.text import address_names
+from bevel_tui.text.enumerations import join_names
 
 _SENDERS = {"here": "from this machine", "forward": "through a port forward", "pod": "from a pod"}
 _NO_PROXY_HEADER = "Turn off the PROXY protocol there, because the gateway does not expect it."

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.objects import KubeObject, Object
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 #: The prefix changed in version 0.22, and each version reads only its own (kubernetes-sigs/external-dns, PR 6424).
 OLD_PREFIX = "external-dns.alpha.kubernetes.io/"

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from bevel_tui.records.network import Cluster
 from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod
 from bevel_tui.records.steps import AddressStep
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 _FIRST = 30000
 _COUNT = 2000

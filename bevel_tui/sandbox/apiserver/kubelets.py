@@ -12,10 +12,10 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 
 from bevel_tui.records.objects import ContainerSpec, KubeObject, MutableObject, Pod
-from bevel_tui.records.text.quantities import number
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, no_such_path, not_found
 from bevel_tui.sandbox.apiserver.targets import RequestTarget
 from bevel_tui.sandbox.apiserver.verbs import Api, Write
+from bevel_tui.text.quantities import number
 
 _LEASES = "kube-node-lease"
 #: how many seconds the API server waits for a connection to a kubelet

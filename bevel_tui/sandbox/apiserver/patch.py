@@ -8,9 +8,9 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.records.trees import copy_tree
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.schema import Type
+from bevel_tui.text.json_trees import copy_tree
 
 
 def merge_patch(target: object, patch: object) -> object:

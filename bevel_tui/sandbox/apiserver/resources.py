@@ -7,7 +7,6 @@ from collections.abc import Callable, Mapping
 from aiohttp import web
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject
-from bevel_tui.records.trees import copy_tree
 from bevel_tui.sandbox.apiserver import patch, rbac, scale, selectors, structure, table
 from bevel_tui.sandbox.apiserver.bodies import Body
 from bevel_tui.sandbox.apiserver.errors import (
@@ -32,6 +31,7 @@ from bevel_tui.sandbox.apiserver.store import dumps
 from bevel_tui.sandbox.apiserver.targets import RequestTarget
 from bevel_tui.sandbox.apiserver.verbs import Write
 from bevel_tui.sandbox.apiserver.watch import Stream, parse_version, too_large
+from bevel_tui.text.json_trees import copy_tree
 
 _REVIEWS = {
     "SelfSubjectAccessReview",

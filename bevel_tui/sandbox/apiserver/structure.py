@@ -12,9 +12,9 @@ import re
 from typing import Any
 
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.records.text.quantities import BINARY, DECIMAL, FACTORS, QUANTITY, quantity
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.schema import Type
+from bevel_tui.text.quantities import BINARY, DECIMAL, FACTORS, QUANTITY, quantity
 
 _QUANTITY = re.compile(r"([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)")
 _SCALARS: dict[str, tuple[type, ...]] = {

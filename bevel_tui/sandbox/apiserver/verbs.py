@@ -12,7 +12,6 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from bevel_tui.records.objects import KubeObject, MutableObject
-from bevel_tui.records.trees import copy_tree
 from bevel_tui.sandbox.apiserver import apply, structure, volume_claims
 from bevel_tui.sandbox.apiserver.admission import (
     admission_webhooks,
@@ -38,6 +37,7 @@ from bevel_tui.sandbox.apiserver.errors import (
 from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
 from bevel_tui.sandbox.apiserver.store import Store
 from bevel_tui.sandbox.clock import timestamp
+from bevel_tui.text.json_trees import copy_tree
 
 _NAME_SUFFIX_ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 #: fields that can be changed only through /status, not through the main resource

@@ -5,10 +5,10 @@ from __future__ import annotations
 from decimal import Decimal
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Pod
-from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.store import Store
+from bevel_tui.text.quantities import quantity
 
 #: finalizers that protect a claim or volume while it is in use [kubernetes:
 #: admission/storage/storageobjectinuseprotection]

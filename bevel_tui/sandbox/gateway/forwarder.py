@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from bevel_tui.records.gateways.external_dns_annotations import TARGETS, announced
 from bevel_tui.records.objects import KubeService, Object
-from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.workloads.services import balancer_addresses
 from bevel_tui.sandbox.workloads.shared_state import Site
+from bevel_tui.text import address_names
 
 
 def list_public_addresses(site: Site, service: Object) -> list[str]:

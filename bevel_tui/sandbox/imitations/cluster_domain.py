@@ -5,7 +5,7 @@ The simulated resolver reads the domain from the Corefile.
 
 from __future__ import annotations
 
-from bevel_tui.records.kubernetes.cluster_dns import COREDNS
+from bevel_tui.kubernetes_objects.cluster_dns import COREDNS
 from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.imitations.imitation import Imitation
 from bevel_tui.sandbox.workloads.shared_state import Site, World

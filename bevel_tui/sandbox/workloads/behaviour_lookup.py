@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cache
 
+from bevel_tui.charts.pod_behaviour import Behaviour, ChartBehaviour
 from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import Behaviour, ChartBehaviour
 from bevel_tui.sandbox.workloads.api_writes import get_controller_reference
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 

@@ -12,7 +12,6 @@ from typing import Protocol
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE
 from bevel_tui.records.objects import ContainerSpec, ContainerStatus, KubeObject, MutableObject, Object
-from bevel_tui.records.text.quantities import number
 from bevel_tui.sandbox.apiserver.admission.mesh_injection import PROXIES
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
@@ -28,6 +27,7 @@ from bevel_tui.sandbox.workloads.pod_requirements import (
     get_container_command,
 )
 from bevel_tui.sandbox.workloads.shared_state import Site, World
+from bevel_tui.text.quantities import number
 
 #: The task duration and server startup time for containers that have no known behaviour.
 TASK_SECONDS = 0.5

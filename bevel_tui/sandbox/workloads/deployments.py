@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from bevel_tui.records.objects import MutableObject, Object, Workload
-from bevel_tui.records.trees import copy_tree
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata
 from bevel_tui.sandbox.workloads.controller import object_key
@@ -11,6 +10,7 @@ from bevel_tui.sandbox.workloads.jobs import is_ready, phase
 from bevel_tui.sandbox.workloads.nodes import assigned_node
 from bevel_tui.sandbox.workloads.pod_templates import WorkloadController, template_hash
 from bevel_tui.sandbox.workloads.watch_cache import build_object
+from bevel_tui.text.json_trees import copy_tree
 
 REVISION = "deployment.kubernetes.io/revision"
 

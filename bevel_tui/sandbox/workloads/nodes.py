@@ -10,13 +10,13 @@ from decimal import Decimal
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import JsonView, KubeObject, Object, Pod
-from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.clock import moment
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
 from bevel_tui.sandbox.workloads.jobs import build_conditions, phase
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names
 from bevel_tui.sandbox.workloads.shared_state import Site
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache, build_object
+from bevel_tui.text.quantities import quantity
 
 CAPACITY = {"cpu": "16", "memory": "64Gi", "pods": "110", "ephemeral-storage": "200Gi"}
 #: The heartbeat interval. It is in wall-clock time, because the control plane does not use simulated time.

@@ -9,11 +9,11 @@ from collections.abc import Mapping
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, Object, Workload
-from bevel_tui.records.trees import copy_tree
 from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata, get_controller_reference
 from bevel_tui.sandbox.workloads.controller import Controller, Key, object_key
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.sandbox.workloads.watch_cache import build_object
+from bevel_tui.text.json_trees import copy_tree
 
 
 def template_hash(template: Object) -> str:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import base64
 
-from bevel_tui.records.kubernetes.cluster_dns import COREDNS, DEFAULT_DOMAIN, list_cluster_domains, strip_service_suffix
+from bevel_tui.charts.pod_behaviour import ServedPort
+from bevel_tui.kubernetes_objects.cluster_dns import COREDNS, DEFAULT_DOMAIN, list_cluster_domains, strip_service_suffix
 from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import ServedPort
 from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch, workload_of
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.services import target_port

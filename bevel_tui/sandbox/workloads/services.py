@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.records.objects import JsonView, KubeService, MutableObject, Object, Pod
-from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata
 from bevel_tui.sandbox.workloads.controller import Controller, Key, object_key
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache, build_object
+from bevel_tui.text import address_names
 
 LB_SECONDS = 1.5
 #: The interval between retries after the cloud provider fails to assign an address.

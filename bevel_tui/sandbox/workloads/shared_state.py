@@ -11,9 +11,9 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping, S
 from dataclasses import dataclass, field
 from typing import Any, Literal, Protocol, TypeVar, cast
 
+from bevel_tui.charts.pod_behaviour import ServedPort
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.pod_behaviour import ServedPort
 from bevel_tui.sandbox.apiserver.volume_files import VolumeFiles
 from bevel_tui.sandbox.clock import Clock
 from bevel_tui.sandbox.ledger_certificates import names_of, signed_by

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object, ObjectReference
-from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.apiserver.admission.defaults import DEFAULT_CLASS
 from bevel_tui.sandbox.workloads.controller import Controller, Key, object_key
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.sandbox.workloads.watch_cache import build_object
+from bevel_tui.text.quantities import quantity
 
 PROVISIONER = "sandbox.bevel-tui.io/simulated"
 #: The claim annotation that identifies the provisioner responsible for its volume.

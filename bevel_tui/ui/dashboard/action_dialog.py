@@ -14,7 +14,7 @@ from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.ui.activity import start_activity, warn_before_quitting
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
 from bevel_tui.ui.deployment.session import get_host

@@ -20,8 +20,8 @@ from textual.content import Content
 from textual.widgets import DataTable, Static
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.text.shell import quoted
-from bevel_tui.records.text.text_files import replace_file
+from bevel_tui.text.shell import quoted
+from bevel_tui.text.text_files import replace_file
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks

@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 from bevel_tui.ui.activity import activity, show_activity, start_activity
 from bevel_tui.ui.base import FILTER, BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import extend_run, offer_actions

@@ -20,7 +20,7 @@ from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import activity, show_activity
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.base_screen import RowTable

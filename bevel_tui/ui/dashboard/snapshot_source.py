@@ -32,8 +32,8 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.open_items import OpenItem
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.shell import quoted
 from bevel_tui.tasks import gather_all
+from bevel_tui.text.shell import quoted
 from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views import objects

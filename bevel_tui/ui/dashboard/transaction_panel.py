@@ -13,7 +13,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.contracts import Contract, ContractCall, ContractResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import NodeHeight
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, show_dialog, show_error
 from bevel_tui.ui.widgets.lines import Lines

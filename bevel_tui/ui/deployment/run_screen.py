@@ -19,8 +19,8 @@ from textual.screen import Screen
 
 from bevel_tui.api.contracts import has_contracts
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.base import BaseScreen, close_screens_above
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen

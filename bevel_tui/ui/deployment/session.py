@@ -25,7 +25,7 @@ from bevel_tui.bug_reports import report_bug
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import AnyEvent, Notice, RunFinished
 from bevel_tui.records.steps import CheckStep
-from bevel_tui.records.text.address_names import is_placeholder
+from bevel_tui.text.address_names import is_placeholder
 from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.deployment.run_results import REPORT_NOT_SAVED
 from bevel_tui.views.endpoint_commands import find_loopbacks

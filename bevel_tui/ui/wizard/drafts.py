@@ -16,9 +16,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from bevel_tui import locations
-from bevel_tui.records.masking.url_credentials import strip_credentials
-from bevel_tui.records.text.bounded_parsers import load_json
-from bevel_tui.records.text.text_files import MIB, read_text, replace_file
+from bevel_tui.masking.url_credentials import strip_credentials
+from bevel_tui.text.bounded_parsers import load_json
+from bevel_tui.text.text_files import MIB, read_text, replace_file
 from bevel_tui.views.state_labels import few, plural
 
 if TYPE_CHECKING:

@@ -21,7 +21,7 @@ from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import SWITCH
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment

@@ -13,7 +13,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump_with_comments
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text.text_files import replace_file
+from bevel_tui.text.text_files import replace_file
 
 
 @dataclass(frozen=True, slots=True)

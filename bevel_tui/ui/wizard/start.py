@@ -24,7 +24,7 @@ from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import activity, show_activity
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.network_keys import MANAGE, VERBS

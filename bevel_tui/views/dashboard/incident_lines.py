@@ -7,7 +7,7 @@ from itertools import groupby
 
 from bevel_tui.diagnosis.health.model import Answer
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.problems import EFFECTS, has_separate_command
 from bevel_tui.views.situation.model import CausalChain, ChainLink, QuorumMeter, Situation
 from bevel_tui.views.state_labels import Line, Span, glyph, style

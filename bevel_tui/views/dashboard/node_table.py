@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.certificate import Certificate
 from bevel_tui.diagnosis.certificate_list import SOON, format_day
 from bevel_tui.diagnosis.node_certificates import find_node_certificate
-from bevel_tui.records.certificate import Certificate
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.dashboard.node_rows import NodeRow
 from bevel_tui.views.dashboard.pod_usage import Usage, UsageHistory, draw_cpu_trend, format_cpu, format_memory

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from bevel_tui.records.objects import KubeObject, Object
-from bevel_tui.records.text.quantities import quantity
+from bevel_tui.text.quantities import quantity
 
 #: the number of samples in a chart
 _SAMPLES = 4

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import list_exposures
 from bevel_tui.views.finding_groups import describe_harmless_changes
 from bevel_tui.views.network_state import RESUME

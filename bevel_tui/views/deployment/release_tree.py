@@ -10,7 +10,7 @@ from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass
 
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
-from bevel_tui.records.argocd import MANAGER
+from bevel_tui.kubernetes_objects.argocd import MANAGER
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import KubeObject

@@ -12,7 +12,7 @@ from datetime import tzinfo
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_problems import TALL, list_step_problems

@@ -8,7 +8,7 @@ from datetime import tzinfo
 from bevel_tui.records.effects import CHANGES_PENDING, OTHERS_STAY
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import CLUSTER_ABSENT, DATA_KEPT, NOTHING_INSTALLED, RunFinished
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.deployment.run_topics import describe_work
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
 from bevel_tui.views.state import RunView

@@ -10,7 +10,7 @@ from collections import deque
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.drawing import name_role
 from bevel_tui.views.run_parts import StepView, describe_purpose
 from bevel_tui.views.state import RunView

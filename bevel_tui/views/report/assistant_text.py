@@ -13,9 +13,9 @@ from dataclasses import dataclass
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
+from bevel_tui.masking.object_masking import mask_embedded
+from bevel_tui.masking.redaction import Redaction
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.masking.object_masking import mask_embedded
-from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
 from bevel_tui.views.state_labels import clean
 

@@ -17,7 +17,7 @@ from bevel_tui.records.events import EVENTS, FindingRaised
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text.text_files import read_lines
+from bevel_tui.text.text_files import read_lines
 
 #: how many recent runs to search
 _RUNS = 20

@@ -11,7 +11,7 @@ from bevel_tui import locations
 from bevel_tui.bug_reports import report_bug
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS, AnyEvent
-from bevel_tui.records.text.text_files import read_lines, replace_file
+from bevel_tui.text.text_files import read_lines, replace_file
 from bevel_tui.views.report import facts, markdown, page
 from bevel_tui.views.state import RunView
 

@@ -12,12 +12,12 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.recovery import find_change
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence
+from bevel_tui.kubernetes_objects.changed_objects import CREATED, DELETED, describe_fields, name_object
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.kubernetes.changed_objects import CREATED, DELETED, describe_fields, name_object
 from bevel_tui.records.objects import parse_time
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ChangedObject, Snapshot
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.drawing import find_worst
 from bevel_tui.views.finding_groups import (
     describe_cause,

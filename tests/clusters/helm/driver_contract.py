@@ -21,11 +21,11 @@ from typing import Any
 import pytest
 import yaml
 
+from bevel_tui.charts.chart_files import pack, read_archive
 from bevel_tui.clusters.helm.cli_driver import HelmCli
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.plan.observed.release_records import ReleaseRecord, newest, objects
-from bevel_tui.records.chart_files import pack, read_archive
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef
 

@@ -9,9 +9,9 @@ from contextlib import contextmanager
 
 import pytest
 
+from bevel_tui.charts.chart_files import digest
 from bevel_tui.clusters.helm import bevel_release
 from bevel_tui.clusters.helm.bevel_release import BevelRelease, Pin
-from bevel_tui.records.chart_files import digest
 from tests.web import Web
 
 CONFIG_MAP = b"""apiVersion: v1

@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
+from bevel_tui.charts.corrections import Correction, mark_correction
+from bevel_tui.charts.patches import Patch
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import ChartSource, Network
@@ -17,9 +19,7 @@ from bevel_tui.operations.deploy.plan_diff import compare_deployment
 from bevel_tui.plan.decide.decision import list_available_corrections
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.patch_catalogue import load_patches
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.events import ReleaseApplied
-from bevel_tui.records.patches import Patch
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
 
 pytestmark = pytest.mark.sandbox

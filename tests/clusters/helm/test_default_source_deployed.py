@@ -10,6 +10,8 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
+from bevel_tui.charts.chart_files import pack
+from bevel_tui.charts.patches import Patch
 from bevel_tui.clusters.helm.chart_sources import ChartLocator
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.clusters.options import RunOptions
@@ -19,9 +21,7 @@ from bevel_tui.operations.deploy.backends import Backends, choose_charts
 from bevel_tui.operations.deploy.install import apply_release
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.patch_catalogue import load_patches
-from bevel_tui.records.chart_files import pack
 from bevel_tui.records.events import Notice, ReleaseApplied
-from bevel_tui.records.patches import Patch
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
 from tests.clusters.helm.releases import FILES, GATHERED, make_archive, serve_release
 from tests.web import Web

@@ -6,6 +6,7 @@ import sys
 import pytest
 
 from bevel_tui import api
+from bevel_tui.charts.chart_files import pack
 from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.sdk_driver import HelmSdkDriver, is_available
 from bevel_tui.clusters.kube.client import KubeClient
@@ -13,7 +14,6 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.rules.manual_changes import summarize_changes
 from bevel_tui.network.load import parse
 from bevel_tui.operations.deploy.install.helm_field_manager import migrate_field_manager
-from bevel_tui.records.chart_files import pack
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.sandbox.process import ClusterSpec, serve

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from bevel_tui.charts.chart_files import digest
 from bevel_tui.clusters.helm import private_copy as patches
 from bevel_tui.clusters.helm.chart_sources import ChartLocator, parse
 from bevel_tui.clusters.helm.choose_driver import choose
@@ -17,7 +18,6 @@ from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.private_copy import prepare
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.plan.observed.release_records import objects
-from bevel_tui.records.chart_files import digest
 from bevel_tui.records.errors import BevelError, Code
 
 ABOUT = b"apiVersion: v1\nname: node\nversion: 1.1.0\n"

@@ -13,6 +13,8 @@ from hypothesis import given
 from hypothesis import settings as hypothesis_settings
 from hypothesis import strategies as st
 
+from bevel_tui.charts.chart_files import digest, read_archive, read_metadata
+from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation
 from bevel_tui.clusters.helm.generated_charts import PLACEHOLDER_ANNOTATION, chart_of, template
 from bevel_tui.clusters.helm.private_copy import prepare
@@ -20,9 +22,7 @@ from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.network.model import Charts, ChartSource
 from bevel_tui.plan.observed.release_records import objects
-from bevel_tui.records.chart_files import digest, read_archive, read_metadata
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.pod_behaviour import ChartFile
 from bevel_tui.records.steps import ReleaseStep
 
 TREE = {"Chart.yaml": b"apiVersion: v1\nname: node\nversion: 1.1.0\n", "templates/a.yaml": b"# a\n"}

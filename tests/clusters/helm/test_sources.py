@@ -12,11 +12,11 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 import yaml
 
+from bevel_tui.charts.chart_files import pack
 from bevel_tui.clusters.helm import chart_sources as sources
 from bevel_tui.clusters.helm.chart_sources import ChartLocator, choose, parse
 from bevel_tui.clusters.helm.download import Cache, FetchError, get
 from bevel_tui.network.model import ChartSource
-from bevel_tui.records.chart_files import pack
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from tests.web import Answer, Web
 

@@ -11,8 +11,8 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
+from bevel_tui.charts.chart_files import digest, pack, read_archive, read_folder, read_metadata
 from bevel_tui.clusters.helm.subcharts import Dependency, dependencies, gather, normalise
-from bevel_tui.records.chart_files import digest, pack, read_archive, read_folder, read_metadata
 
 V1 = b"apiVersion: v1\nname: node\nversion: 1.1.0\nappVersion: 1.10\n"
 REQUIREMENTS = b"""dependencies:

@@ -26,13 +26,13 @@ from bevel_tui.clusters.local.containers import start_clusters
 from bevel_tui.clusters.local.engine import find_engine
 from bevel_tui.clusters.local.preset import use_local_clusters
 from bevel_tui.clusters.local_networks import LocalNetwork, locate_kubeconfig, read_local_network
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.operations.deploy.dns.gateway_step import assign_local_address
 from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.text.shell import kubectl, quoted
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
+from bevel_tui.text.shell import kubectl, quoted
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
 
 pytestmark = pytest.mark.skipif(os.name == "nt", reason="the stand-ins are scripts")

@@ -6,7 +6,7 @@ import base64
 import json
 from typing import Any
 
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.records.steps import ObjectRef
 from tests.operations.adopt.installing import Person
 

@@ -14,19 +14,19 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from bevel_tui.charts.chart_files import dump_yaml
 from bevel_tui.clusters.helm.choose_driver import choose
 from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.generated_charts import chart_of
 from bevel_tui.clusters.helm.private_copy import prepare
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses, evaluate_readiness
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import ChartSource
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import behaviours, manifests
 from bevel_tui.plan.observed.installed_values import merge_values
-from bevel_tui.records.chart_files import dump_yaml
-from bevel_tui.records.kubernetes.readiness import balancer_addresses, evaluate_readiness
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.sandbox.conftest import Box, running
 

@@ -9,8 +9,8 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.diagnosis.relations.argocd_releases import advise_on_argocd
+from bevel_tui.kubernetes_objects.argocd import get_argocd_application
 from bevel_tui.plan.observed.argocd_applications import application_release, values_files
-from bevel_tui.records.argocd import get_argocd_application
 from bevel_tui.ui.dashboard.object_and_logs_screen import ScreenSubject
 from bevel_tui.views.deployment.release_tree import releases
 from bevel_tui.views.overview import overview, places

@@ -12,8 +12,8 @@ from typing import Any
 
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.workloads.volumes import STORAGE_PROVISIONER
+from bevel_tui.text.quantities import quantity
 
 GROUP = "snapshot.storage.k8s.io"
 VERSION = f"{GROUP}/v1"

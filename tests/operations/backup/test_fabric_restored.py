@@ -14,10 +14,10 @@ import yaml
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import AnyEvent, Notice, ReleaseApplied, RunFinished
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 

@@ -19,6 +19,7 @@ from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes import node_stops
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.kubernetes_objects.argocd import TRACKING
 from bevel_tui.operations.backup import volume_snapshots
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.check_archives import find_damaged_archives
@@ -29,7 +30,6 @@ from bevel_tui.operations.backup.decide.damaged_volumes import (
 )
 from bevel_tui.operations.backup.volume_encryption import compute_digest, decrypt, encrypt
 from bevel_tui.operations.volumes import volume_pod
-from bevel_tui.records.argocd import TRACKING
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.labels import RESTORED, STOPPED

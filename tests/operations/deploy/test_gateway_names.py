@@ -18,8 +18,8 @@ from bevel_tui.operations.deploy.read_running_network import read_decided_networ
 from bevel_tui.plan.decide import auto_domains
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
-from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from bevel_tui.text import address_names
 
 SPEED = 25.0
 

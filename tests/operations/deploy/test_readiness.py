@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.records.kubernetes.readiness import (
+from bevel_tui.kubernetes_objects.readiness import (
     balancer_addresses,
     evaluate_readiness,
     has_readiness_rule,

@@ -10,12 +10,12 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.snapshot_file import from_tree
+from bevel_tui.masking.redaction import MASK, Redaction
 from bevel_tui.network.load import load
 from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.support_archive import write
-from bevel_tui.records.masking.redaction import MASK, Redaction
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
-from bevel_tui.records.snapshot_file import from_tree
 
 SECRETS = {
     "private key": "-----BEGIN EC PRIVATE KEY-----\nMHcCAQEEIO\n-----END EC PRIVATE KEY-----",

@@ -9,9 +9,9 @@ import pytest
 import yaml
 
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.masking.redaction import MASK
 from bevel_tui.operations.deploy.install.changed_workloads import reclaim_changed_objects, reclaim_for_revision
 from bevel_tui.plan.decide.steps.manual_changes import list_namespace_changes
-from bevel_tui.records.masking.redaction import MASK
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal

@@ -17,9 +17,9 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.relations.network_presence import is_run_active
+from bevel_tui.diagnosis.snapshot_file import load, save
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Diagnosis
-from bevel_tui.records.snapshot_file import load, save
 from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.views.checks import ledgers

@@ -27,9 +27,9 @@ from bevel_tui.operations.watch.watched_kinds import reduce_object
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from bevel_tui.text import address_names
 from tests.diagnosis.snapshot_parts import apply_rules
 
 pytestmark = [pytest.mark.timeout(90)]

@@ -22,7 +22,7 @@ from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.besu import chain_rules, history
 from bevel_tui.records.chain_head import ChainHead
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 from tests.platforms.networks import besu
 
 NOW = 1_800_000_000

@@ -12,7 +12,7 @@ from aiohttp.test_utils import TestServer
 
 from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu.partners.external_nodes import MARK
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 PROGRAMS = {
     "kubectl": 'if [ "$1" = get ]; then cat peers; else cat >replaced; fi',

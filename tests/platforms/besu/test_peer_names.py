@@ -11,7 +11,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 import pytest
 
 from bevel_tui.platforms import besu
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs GNU coreutils")
 

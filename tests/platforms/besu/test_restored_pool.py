@@ -10,7 +10,7 @@ from itertools import chain, count, repeat
 import pytest
 
 from bevel_tui.platforms import besu
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs GNU coreutils")
 

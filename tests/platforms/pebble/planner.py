@@ -7,13 +7,13 @@ from typing import Any
 
 from bevel_tui.platforms.pebble.names import releases
 
+from bevel_tui.charts.pod_behaviour import ServedPort, describe_pods, init_container, server_container
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common import manifest_builders as build
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.objects import Object
-from bevel_tui.records.pod_behaviour import ServedPort, describe_pods, init_container, server_container
 from bevel_tui.records.steps import Endpoint, ObjectRef, Produced, ReleaseStep, Step
 
 VERSION, PORT = "1.0.0", 7000

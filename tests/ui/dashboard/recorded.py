@@ -14,13 +14,13 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any
 
+from bevel_tui.diagnosis.snapshot_file import load
 from bevel_tui.network.load import load as read
 from bevel_tui.network.model import Network
 from bevel_tui.records.chain_reading import ChainReading
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerMetrics, Snapshot
-from bevel_tui.records.snapshot_file import load
 
 FILE = Path(__file__).parent / "besu-two-clusters.snapshot.json.gz"
 JOB = "besu-node-validator-2-pre-install-hook"

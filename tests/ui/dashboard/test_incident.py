@@ -11,9 +11,9 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.stop_pause_retry import RunControl
+from bevel_tui.diagnosis.snapshot_file import load
 from bevel_tui.records.actions import ActionDone
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
-from bevel_tui.records.snapshot_file import load
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.incident_tab import IncidentTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen

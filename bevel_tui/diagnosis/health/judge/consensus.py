@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, joi
 from bevel_tui.diagnosis.health.peer_counts import count_seen, list_peer_reports, list_reports
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.reachability.channel_health import LATENESS
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: Seconds within which Raft elects a leader: a follower waits for up to twice 10 ticks of 500 ms before it stands
 #: [hyperledger/fabric: sampleconfig/configtx.yaml; etcd: raft.go].

@@ -24,7 +24,7 @@ from bevel_tui.diagnosis.health.peer_counts import (
     list_unconfirmed_partners,
 )
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 class EndorsementJudge:

@@ -21,7 +21,7 @@ from bevel_tui.diagnosis.health.model import (
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.records.snapshot import LedgerMetrics
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: The links that hinder a node's own clients. The node still votes and endorses over its open connections.
 _HINDERING_CODES: dict[Link, NodeCode] = {"requests": "requests-fail", "blocks": "behind", "download": "syncing"}

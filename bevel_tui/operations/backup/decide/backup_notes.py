@@ -9,7 +9,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the nodes that agree on a ledger of which every node has a copy. Corda has none
 VOTER_ROLES = ("orderer", "validator", "steward")

@@ -21,7 +21,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network_record import founding_name
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 @dataclass(frozen=True, slots=True)

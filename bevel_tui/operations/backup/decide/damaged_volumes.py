@@ -16,7 +16,7 @@ from bevel_tui.plan.decide.second_ledger import OLDER_VOLUME
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 #: A Fabric peer rebuilds an empty state database from its blocks, but does not start with one that is ahead of them.
 #: [fabric-peernode/templates/node-statefulset.yaml; fabric: core/ledger/kvledger/kv_ledger.go, recoverDBs]

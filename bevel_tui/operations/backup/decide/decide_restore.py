@@ -11,6 +11,7 @@ import contextlib
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
+from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import make_sentence
@@ -36,7 +37,6 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.labels import HOME, NETWORK
 from bevel_tui.records.objects import KubeObject, Object
 

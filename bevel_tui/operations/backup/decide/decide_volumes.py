@@ -11,6 +11,7 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Literal
 
+from bevel_tui.kubernetes_objects.argocd import get_argocd_application
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.backup.backup_file import SavedVolume
 from bevel_tui.operations.backup.decide.volume_nodes import WORKLOAD_KINDS, Place, VolumeNode, list_volume_nodes
@@ -31,12 +32,11 @@ from bevel_tui.plan.observed.observed_state import (
 from bevel_tui.plan.observed.rbac import MissingPermissions, Permission, describe_needs, render_roles
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.records.argocd import get_argocd_application
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject, MutableObject, Workload
 from bevel_tui.records.steps import ObjectRef, SecretStep, Step
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.shell import kubectl, quoted
 
 #: ``snapshot`` falls back to copying files if the storage driver does not support snapshots
 Method = Literal["copy", "snapshot"]

@@ -21,7 +21,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, PART_OF, RESTORED
 from bevel_tui.records.network_record import CREATED
 from bevel_tui.records.objects import KubeObject, MutableObject
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 _FIELDS = ("apiVersion", "kind", "type", "data", "binaryData", "immutable")
 #: prefixes of annotations to omit, because kubectl, Helm or bevel-tui will set them again

@@ -24,7 +24,7 @@ from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.labels import RESTORED, UNFINISHED
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.shell import kubectl, quoted
 
 
 def list_stale_volumes(backup: Backup, observed: ObservedState) -> list[Effect]:

@@ -25,8 +25,8 @@ from bevel_tui.records.gateways.routes import HAPROXY_PREFIX, Route, read_routes
 from bevel_tui.records.objects import NAMESPACE_LABEL, JsonView, KubeObject, KubeService, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl, quoted
 
 _CODE = "GW-REFUSED"
 _CONFLICT = "GW-CONFLICT"

@@ -22,7 +22,7 @@ from bevel_tui.records.labels import HOME, MANAGED_BY, network_labels
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import NamespaceStep, ReleaseStep, Step
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.shell import kubectl, quoted
 
 _KEY = r"\w(?:[\w./-]*\w)?"
 #: The ways Kyverno, the Gatekeeper library and custom policies name a missing key: a path, a quoted list or a word.

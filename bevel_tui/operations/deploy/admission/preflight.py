@@ -15,6 +15,7 @@ from bevel_tui.diagnosis.preflight.facts import KINDS, ClusterFacts, list_node_a
 from bevel_tui.diagnosis.preflight.ip_family import check_ip_family
 from bevel_tui.diagnosis.preflight.load_balancer import OMIT_GATEWAY, check_load_balancer
 from bevel_tui.diagnosis.preflight.storage import check_storage
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.operations.deploy.admission.cloud_provider import ApiServer, ApiServerOf
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
 from bevel_tui.operations.deploy.admission.volumes import list_planned_volumes
@@ -24,7 +25,6 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, ObservedState, Question
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeObject, KubeService, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep

@@ -15,7 +15,7 @@ from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.records.objects import ContainerSpec, KubeObject, Pod, PodSpec
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.text.quantities import quantity
+from bevel_tui.text.quantities import quantity
 
 #: Resource amounts in thousandths, keyed by their ResourceQuota names.
 Usage = Counter[str]

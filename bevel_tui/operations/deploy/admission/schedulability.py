@@ -25,8 +25,8 @@ from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.records.objects import JsonView, KubeObject, Pod, PodSpec, Workload
 from bevel_tui.records.pods import RESOURCE_FIELDS, PodSettings
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.quantities import number, quantity
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.quantities import number, quantity
 
 _ARCHITECTURE = "kubernetes.io/arch"
 #: Name fragments that identify amd64-only images, even when they are pulled from a mirror.

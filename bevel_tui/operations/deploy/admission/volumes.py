@@ -22,8 +22,8 @@ from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
-from bevel_tui.records.text.quantities import quantity
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.quantities import quantity
+from bevel_tui.text.shell import kubectl, quoted
 
 _FIELDS = "`pods.volume`, `pods.database_volume` or `pods.size`"
 

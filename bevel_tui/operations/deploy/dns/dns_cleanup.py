@@ -16,6 +16,7 @@ from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.operations.deploy.dns import external_dns
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -24,7 +25,6 @@ from bevel_tui.plan.observed.gateway_service import find_missing_names
 from bevel_tui.plan.step_queries import find_gateway
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.records.events import Notice, StepWaiting
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
 
 #: Seconds to wait for external-dns. It reconciles once a minute (``interval`` in its chart), and some providers are

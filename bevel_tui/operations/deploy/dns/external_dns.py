@@ -17,6 +17,7 @@ from functools import partial
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.reachability.dns import external_dns, external_dns_log
 from bevel_tui.reachability.dns.answers import Lookup
 from bevel_tui.reachability.dns.external_dns import CHECK, ExternalDnsController, ExternalDnsFacts
@@ -26,7 +27,6 @@ from bevel_tui.reachability.dns_records import is_ip, resolves_to_gateway
 from bevel_tui.reachability.gateway_addresses import is_private
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, TARGETS, announced, list_names
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService, MutableObject, Pod
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.kubernetes_objects.restricted_job import restricted_job
 from bevel_tui.operations.deploy.dns import gateway_step
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
@@ -17,7 +18,6 @@ from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object
-from bevel_tui.records.restricted_job import restricted_job
 from bevel_tui.records.steps import AddressStep
 from bevel_tui.tasks import run_tasks
 

@@ -8,16 +8,16 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.local_networks import find_by_context
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.rules.load_balancers import describe_tls_termination
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
 from bevel_tui.records.events import AddressKnown
 from bevel_tui.records.gateways.gateway_service import convert_to_service
 from bevel_tui.records.gateways.node_ports import describe_forwarding, list_machines
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeService, Object
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
-from bevel_tui.records.text.shell import kubectl, quoted
+from bevel_tui.text.shell import kubectl, quoted
 
 #: Seconds to wait for missing ports after the Service has an address.
 PORT_TIMEOUT_SECONDS = 30.0

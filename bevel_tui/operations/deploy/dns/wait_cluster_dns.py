@@ -15,8 +15,8 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl
 
 if TYPE_CHECKING:
     from bevel_tui.reachability.probe_pod.cluster_paths import PodReport

@@ -30,8 +30,8 @@ from bevel_tui.plan.observed.recorded_state_loader import list_genesis_names
 from bevel_tui.plan.ownership import awaited_steps, facts_of, list_required_clusters, owners_of
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.steps import HandoffStep
-from bevel_tui.records.text.address_names import is_ipv4
 from bevel_tui.tasks import gather_all
+from bevel_tui.text.address_names import is_ipv4
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,21 +9,21 @@ from typing import NamedTuple
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.transport import FIELD_MANAGER
-from bevel_tui.operations.deploy.install.helm_field_manager import migrate_field_manager
-from bevel_tui.plan.decide.steps.manual_changes import KINDS, find_object, is_compared, locate_object
-from bevel_tui.platforms.common.pod_policy import qualify_image
-from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.kubernetes.changed_objects import list_undo_operations
-from bevel_tui.records.kubernetes.comparison import (
+from bevel_tui.kubernetes_objects.changed_objects import list_undo_operations
+from bevel_tui.kubernetes_objects.comparison import (
     RENEWED_KINDS,
     compare_object,
     list_editors,
     omit_deployed_fields,
 )
+from bevel_tui.operations.deploy.install.helm_field_manager import migrate_field_manager
+from bevel_tui.plan.decide.steps.manual_changes import KINDS, find_object, is_compared, locate_object
+from bevel_tui.platforms.common.pod_policy import qualify_image
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import MutableObject, Object, Pod, Workload
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
+from bevel_tui.text.shell import kubectl
 
 #: The maximum number of attempts to update an object that is being changed concurrently.
 _ATTEMPTS = 10

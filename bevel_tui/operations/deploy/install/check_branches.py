@@ -23,7 +23,7 @@ from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import Code
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: Seconds to wait for the nodes that the run starts. One that stays silent is unknown, which is no fork.
 _START_TIMEOUT = 120.0

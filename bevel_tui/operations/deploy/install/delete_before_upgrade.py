@@ -27,7 +27,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 
 #: The immutable fields in a Job's spec.
 _IMMUTABLE_JOB_FIELDS = ("template", "completions", "selector", "completionMode")

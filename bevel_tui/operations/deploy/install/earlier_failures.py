@@ -15,6 +15,7 @@ from dataclasses import dataclass, field, replace
 from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.object_fields import events_about, reports_back_off
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.operations.deploy.install.outdated_pods import (
     can_survive_another_failure,
     find_stuck_pods,
@@ -23,11 +24,10 @@ from bevel_tui.operations.deploy.install.outdated_pods import (
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import FindingDraft
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeEvent, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 
 #: Seconds to wait for the watch to report a recreated object.
 _WATCH_TIMEOUT_SECONDS = 30.0

@@ -25,8 +25,8 @@ from bevel_tui.records.events import HandoffMoved
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl
 
 #: The maximum number of log lines to search for a handoff value.
 _LOG_LINES = 500

@@ -19,7 +19,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.platforms.registry import node_keys
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.steps import KeysStep, ObjectRef, Password, PasswordsStep
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 
 #: The lifetime is long because every new certificate has to be distributed to clients.
 CERTIFICATE_DAYS = 3650

@@ -28,7 +28,7 @@ from bevel_tui.plan.observed.mounted_objects import MountedObject
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 
 
 async def create_deleted(ctx: RunContext, step: ReleaseStep) -> None:

@@ -13,7 +13,7 @@ from bevel_tui.records.labels import is_ours, network_labels
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import KeysStep, NamespaceStep, ObjectRef, SecretStep
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 
 _TOO_LATE = Problem(
     "The nodes restarted too late for this rule change to take effect.",

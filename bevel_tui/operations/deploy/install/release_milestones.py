@@ -9,8 +9,8 @@ from collections.abc import Callable, Container, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Literal
 
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.operations.deploy.run.task_scheduler import TaskHold
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, StepNeed
 

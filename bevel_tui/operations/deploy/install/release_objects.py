@@ -9,9 +9,9 @@ from typing import NamedTuple
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.diagnosis.object_fields import workload_of
+from bevel_tui.kubernetes_objects.readiness import has_readiness_rule, is_complete
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.step_queries import add_needed_ids, list_rendered, map_needs, select_releases
-from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_complete
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef, ReleaseStep

@@ -13,6 +13,7 @@ from functools import partial
 
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.operations.deploy.install.apply_release import apply_release
 from bevel_tui.operations.deploy.install.begin_catch_up import begin_catch_up
@@ -32,11 +33,10 @@ from bevel_tui.plan.decide.repair_table import TABLE, hooks_of
 from bevel_tui.plan.observed.node_roles import find_consensus_container, find_endorser, list_consensus_sets
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.step_queries import list_rendered
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.records.text.shell import helm
 from bevel_tui.tasks import run_tasks
+from bevel_tui.text.shell import helm
 
 #: Helm's hook timeout is this many seconds shorter than the time left for the step.
 _TIMEOUT_MARGIN_SECONDS = 10.0

@@ -18,7 +18,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 
 #: How long a restarted node may take to rejoin consensus.
 _REJOIN_TIMEOUT_SECONDS = 300.0

@@ -24,8 +24,8 @@ from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_or_stop
+from bevel_tui.text.enumerations import join_names
 
 
 async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:

@@ -23,12 +23,12 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
+from bevel_tui.kubernetes_objects.readiness import has_readiness_rule
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.steps.object_actions import is_deletion_blocked
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.events import Notice
-from bevel_tui.records.kubernetes.readiness import has_readiness_rule
 from bevel_tui.records.labels import REMINDED
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep

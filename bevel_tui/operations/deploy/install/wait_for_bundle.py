@@ -13,8 +13,8 @@ from bevel_tui.plan.confirmations import name_confirmed_outcome
 from bevel_tui.plan.ownership import run_needs, senders
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import HandoffStep, Step
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_or_stop, run_tasks
+from bevel_tui.text.enumerations import join_names
 
 
 async def perform(ctx: RunContext, step: Step) -> Result:

@@ -9,6 +9,7 @@ from dataclasses import replace
 from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.clusters.nodes.catch_up_watch import POLL_SECONDS
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.network.catch_up import Backlog, describe_wait
 from bevel_tui.operations.deploy.install.mounted_objects import create_deleted
 from bevel_tui.operations.deploy.install.reset_raft_leader import restart_other_nodes
@@ -25,12 +26,11 @@ from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.errors import Code
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl
 
 #: Seconds between queries for the latest blocks, and between reads of a Job that is being rerun.
 _BLOCK_POLL_SECONDS = 2.0

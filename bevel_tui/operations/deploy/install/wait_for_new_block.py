@@ -21,7 +21,7 @@ from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import Code
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 _POLL_SECONDS = 2.0
 #: how old a block that has just arrived may appear, in seconds, because clocks differ

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 
 from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
+from bevel_tui.kubernetes_objects.readiness import Readiness, evaluate_readiness, has_readiness_rule, is_job_finishing
 from bevel_tui.network.catch_up import Backlog, describe_wait
 from bevel_tui.operations.deploy.install.earlier_failures import EarlierFailures, OldFindings
 from bevel_tui.operations.deploy.install.outdated_pods import find_outdated_pods
@@ -25,12 +26,11 @@ from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.events import FindingRaised, ResourceChanged
 from bevel_tui.records.findings import Finding, FindingDraft, list_causes
-from bevel_tui.records.kubernetes.readiness import Readiness, evaluate_readiness, has_readiness_rule, is_job_finishing
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import run_tasks
+from bevel_tui.text.shell import kubectl
 
 #: Seconds to collect changes before checking the objects again.
 _DEBOUNCE = 0.05

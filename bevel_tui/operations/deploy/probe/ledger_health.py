@@ -37,8 +37,8 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.snapshot import Access, ClusterSnapshot, NetworkFacts, ProcessQueryResult, ReleaseState, Snapshot
-from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.tasks import gather_all, gather_or_stop
+from bevel_tui.text.enumerations import join_names
 
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
 #: Seconds between attempts.

@@ -18,6 +18,7 @@ from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.probe_pod import place_in, run_probe
 from bevel_tui.clusters.route_objects import Routes
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.probe import exposure
 from bevel_tui.operations.deploy.run.check_barriers import NOTHING_TO_PROBE, CheckRounds
@@ -41,13 +42,12 @@ from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.trace.failures import is_traceable
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeService, Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
-from bevel_tui.records.text.address_names import read_address
 from bevel_tui.tasks import gather_or_stop
+from bevel_tui.text.address_names import read_address
 
 if TYPE_CHECKING:  # `status` never writes or waits for records, so don't make it import these
     from bevel_tui.reachability.dns.updates import Updater, UpdateResult

@@ -27,6 +27,7 @@ from bevel_tui.clusters.kube.guarded_client import may_identify_ledger
 from bevel_tui.clusters.state import inventory, received_bundles, recorded_state_store
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
+from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.operations.deploy.dns.dns_cleanup import withdraw_records
 from bevel_tui.operations.deploy.install import aggregated_roles
 from bevel_tui.operations.deploy.install.api_outage import check_response, explain_api_error, retry_after_outage
@@ -47,13 +48,12 @@ from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.step_queries import locate_release, put_needs_first
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
-from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, US, is_ours
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
-from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
+from bevel_tui.text.shell import kubectl
 
 _HOOK_TIMEOUT = 120
 _RETRY = "Run the same command again. It skips objects that have already been removed."

@@ -14,6 +14,7 @@ from dataclasses import replace
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.state import inventory, recorded_state_store
 from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records, read_installed_releases
 from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -23,7 +24,6 @@ from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.removal_order import removal_needs, removal_order
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice, RollbackStarted
-from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.steps import Step
 from bevel_tui.tasks import gather_all, run_tasks
 

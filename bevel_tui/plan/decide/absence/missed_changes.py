@@ -17,7 +17,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.effects import CHANGES_PENDING, Effect, make_effect
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def find_last_states(proposal: Proposal, recorded_state: Facts) -> dict[str, Facts]:

@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.absence import make_need
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.steps import Step
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the ``--allow-destructive`` value that allows restarts without a node to spare
 LEDGER_PAUSE = "ledger-pause"

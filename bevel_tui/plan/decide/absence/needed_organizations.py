@@ -31,7 +31,7 @@ from bevel_tui.platforms.common.quorums import Service
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, Effect
 from bevel_tui.records.events import CLUSTER_ABSENT, Notice
 from bevel_tui.records.steps import DnsStep, HandoffStep, ReleaseStep, Step
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the keys of chart values that say where and with which tools a Job runs, but not what it does
 _JOB_SETTINGS = frozenset({"image", "images", "podPolicy", "placement", "version"})

@@ -15,7 +15,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.platforms.common.organizations import domain_of, founder
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the `Effect.code` of a refusal whose advice comes from this module
 CLUSTER_LOST = "cluster-lost"

@@ -11,7 +11,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import operators
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.events import Notice
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: the `Effect.code` of the change
 OWNER_CHANGES = "owner-changes"

@@ -15,7 +15,7 @@ from bevel_tui.plan.decide.effects.audiences import ANY_POD, name_audience, name
 from bevel_tui.records.effects import Announced
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService, Object
-from bevel_tui.records.text.address_ranges import is_within
+from bevel_tui.text.address_ranges import is_within
 
 _ROUTE_KINDS = frozenset({*ROUTE_KINDS, "Host", "Listener"})
 ACCESS_KINDS = frozenset({"Service", "NetworkPolicy", *_ROUTE_KINDS})

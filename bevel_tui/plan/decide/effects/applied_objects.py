@@ -10,6 +10,7 @@ from dataclasses import replace
 from functools import partial
 from operator import call
 
+from bevel_tui.kubernetes_objects.prediction import predict_object
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.plan.decide.decision import Decision, may_change, pair_releases, will_change
 from bevel_tui.plan.decide.effects.access_rules import ACCESS_KINDS
@@ -33,10 +34,9 @@ from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.step_queries import find_gateway, find_producer, list_rendered, select_releases
 from bevel_tui.platforms.common.volumes import get_size
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.kubernetes.prediction import predict_object
 from bevel_tui.records.objects import JsonView, Object, Workload
 from bevel_tui.records.steps import HandoffStep, ObjectRef, PasswordsStep, ReleaseStep, SecretStep, Step
-from bevel_tui.records.text.quantities import number
+from bevel_tui.text.quantities import number
 
 #: Charts render these only if the cluster serves the API, which Helm cannot know when it renders offline
 _OPTIONAL_API = "monitoring.coreos.com/"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService, Object
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 ANY_POD = "any pod in the cluster"
 GATEWAY_CLIENTS = "anyone who can reach the gateway"

@@ -6,9 +6,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Literal
 
+from bevel_tui.kubernetes_objects.changed_objects import WORKLOADS
+from bevel_tui.kubernetes_objects.comparison import FieldChange, compare_object
 from bevel_tui.records.effects import locate_in_cluster
-from bevel_tui.records.kubernetes.changed_objects import WORKLOADS
-from bevel_tui.records.kubernetes.comparison import FieldChange, compare_object
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.steps import ObjectRef

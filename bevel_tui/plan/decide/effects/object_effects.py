@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from bevel_tui.kubernetes_objects.changed_objects import name_object, record_changes
 from bevel_tui.network.node_effects import NodeChange, format_nodes
 from bevel_tui.plan.decide.effects.access_rules import compare_access, opens_only_ports
 from bevel_tui.plan.decide.effects.audiences import GATEWAY_CLIENTS, name_audience
@@ -16,10 +17,9 @@ from bevel_tui.plan.decide.effects.object_change import ObjectChange, list_lost_
 from bevel_tui.plan.decide.steps.manual_changes import describe_lost
 from bevel_tui.records.effects import Announced, Effect, make_effect
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
-from bevel_tui.records.kubernetes.changed_objects import name_object, record_changes
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ChangedObject
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 _DATA_KINDS = ("Namespace", "PersistentVolumeClaim", "Secret")
 #: maximum number of objects listed in one effect

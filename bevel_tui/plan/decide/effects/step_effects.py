@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.kubernetes_objects.changed_objects import DELETED, describe_fields, name_object
 from bevel_tui.network.node_effects import NodeAction, NodeChange, list_node_effects
 from bevel_tui.network.services import list_services
 from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
@@ -29,7 +30,6 @@ from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
 from bevel_tui.records.events import Notice
-from bevel_tui.records.kubernetes.changed_objects import DELETED, describe_fields, name_object
 from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 

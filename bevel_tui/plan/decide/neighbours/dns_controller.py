@@ -18,7 +18,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 _OWNER_ID = "txtOwnerId"
 

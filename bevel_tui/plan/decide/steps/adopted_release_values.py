@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
+from bevel_tui.kubernetes_objects.argocd import MANAGER
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
@@ -25,7 +26,6 @@ from bevel_tui.platforms.common.chart_values import text, value
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT, expected_objects
 from bevel_tui.platforms.common.versions.version_facts import VERSION_PATCH
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.argocd import MANAGER
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ReleaseStep

@@ -28,7 +28,7 @@ from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 #: cluster-scoped kinds that are read one object at a time, because listing all CRDs can return many megabytes
 _READ_INDIVIDUALLY = frozenset({"CustomResourceDefinition", "Namespace"})

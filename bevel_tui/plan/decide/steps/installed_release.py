@@ -21,6 +21,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Literal
 
+from bevel_tui.charts.located_chart import LocatedChart
 from bevel_tui.plan.corrections import (
     has_only_jobs,
     list_missing_corrections,
@@ -43,7 +44,6 @@ from bevel_tui.plan.observed.step_questions import (
     UncorrectedChart,
 )
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ClusterFact, Correction, EarlierForm, ObjectValue, ReleaseStep

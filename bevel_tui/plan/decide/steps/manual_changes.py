@@ -15,13 +15,7 @@ from dataclasses import replace
 from functools import partial
 from operator import call
 
-from bevel_tui.plan.observed.cluster_view import ObservedClusterView
-from bevel_tui.plan.observed.observed_state import Forbidden, apply_to_each, collect_each
-from bevel_tui.plan.observed.release_records import KEPT, decode, objects, release_of, unpacked
-from bevel_tui.plan.step_queries import list_rendered
-from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
-from bevel_tui.records.kubernetes.changed_objects import (
+from bevel_tui.kubernetes_objects.changed_objects import (
     CONTAINER_FIELD,
     CREATED,
     DELETED,
@@ -31,8 +25,14 @@ from bevel_tui.records.kubernetes.changed_objects import (
     name_object,
     record_changes,
 )
-from bevel_tui.records.kubernetes.comparison import FieldChange, compare_object, list_editors
-from bevel_tui.records.kubernetes.kinds import known_resource
+from bevel_tui.kubernetes_objects.comparison import FieldChange, compare_object, list_editors
+from bevel_tui.kubernetes_objects.kinds import known_resource
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.observed_state import Forbidden, apply_to_each, collect_each
+from bevel_tui.plan.observed.release_records import KEPT, decode, objects, release_of, unpacked
+from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.release_revision import HELM_RECORDS, Record, group_revisions
 from bevel_tui.records.snapshot import ChangedObject

@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 
+from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_file, is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, Decision, will_change
 from bevel_tui.plan.decide.proposal import Proposal
@@ -15,7 +16,6 @@ from bevel_tui.plan.observed.step_questions import ImportedSource, PresetSecrets
 from bevel_tui.plan.private_material_filter import extract, recode_data
 from bevel_tui.plan.step_queries import find_producer, get_gateway_of, list_private_keys, select_releases
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.problem import Problem

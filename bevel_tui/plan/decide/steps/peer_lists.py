@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.peer_lists import PeerListDrift
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import ALLOWLIST_DIFFERS, make_effect
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl
 
 
 def find_peer_list_drift(proposal: Proposal, step: ReleaseStep) -> PeerListDrift:

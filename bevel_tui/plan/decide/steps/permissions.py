@@ -10,6 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from itertools import product
 
+from bevel_tui.kubernetes_objects.kinds import known_resource
 from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision, will_change
@@ -26,7 +27,6 @@ from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
-from bevel_tui.records.kubernetes.kinds import known_resource
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import (
     AddressStep,

@@ -11,6 +11,7 @@ from collections import defaultdict
 from collections.abc import Container, Sequence
 from dataclasses import replace
 
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.plan.decide import second_ledger
 from bevel_tui.plan.decide.decision import (
     LedgerWait,
@@ -39,7 +40,6 @@ from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, sel
 from bevel_tui.plan.observed.step_questions import LastLogLines
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
 

@@ -7,6 +7,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
+from bevel_tui.charts.located_chart import LocatedChart
+from bevel_tui.kubernetes_objects.readiness import evaluate_readiness, has_readiness_rule, is_being_deleted, is_complete
 from bevel_tui.plan.decide.decision import NOTHING, Decision
 from bevel_tui.plan.decide.lost_keys import is_failed_genesis
 from bevel_tui.plan.decide.proposal import Proposal
@@ -31,8 +33,6 @@ from bevel_tui.plan.observed.step_questions import PresetSecrets
 from bevel_tui.plan.ownership import select_reachable
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.kubernetes.readiness import evaluate_readiness, has_readiness_rule, is_being_deleted, is_complete
-from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import Object
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step

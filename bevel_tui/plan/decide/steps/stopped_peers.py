@@ -10,7 +10,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.membership import CONSENTER_JOINS
 from bevel_tui.records.effects import Effect, make_effect
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 _CODE = "peers-miss-orderers"
 

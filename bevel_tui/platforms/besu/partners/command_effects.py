@@ -12,8 +12,8 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl
 
 _ON_OWN_CHAIN = {
     "create": "these external nodes can copy the whole ledger and send transactions: {names}",

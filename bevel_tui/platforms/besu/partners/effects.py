@@ -11,8 +11,8 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.ethereum.genesis_file import GenesisFile, ScheduledRule
 from bevel_tui.records.effects import Effect, Kind, format_value, make_effect
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.printable import printable
 
 #: values of ``--allow-destructive``
 JOINED_CHAIN = "joined-chain"

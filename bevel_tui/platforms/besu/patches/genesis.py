@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.chart_files import (
+    Tree,
+    read_metadata,
+    replace_in,
+    replace_in_templates,
+)
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu.containers import OWN_KEY_TOOL
 from bevel_tui.platforms.besu.founding import ADDRESS_FOLDER, ADDRESS_VARIABLE
 from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
 from bevel_tui.platforms.common.patches.replacements import with_script
 from bevel_tui.platforms.ethereum.patch_names import ALL_VALIDATORS, KEYS_ONCE
-from bevel_tui.records.chart_files import (
-    Tree,
-    read_metadata,
-    replace_in,
-    replace_in_templates,
-)
-from bevel_tui.records.patches import define_patch
 
 
 @define_patch(GENESIS_ADDITIONS, "besu-genesis")

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from textwrap import indent
 
+from bevel_tui.charts.chart_files import Tree, replace_in
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu.partners.joined_chain import GENESIS_NOTE, INITIAL_PEERS, JOINED_GENESIS, format_call
 from bevel_tui.platforms.besu.versions import CURRENT_OPTIONS
 from bevel_tui.platforms.ethereum.patch_names import STOP_SIGNAL
 from bevel_tui.platforms.ethereum.rpc_interfaces import RPC_PROXY, TOKEN_PROXY
-from bevel_tui.records.chart_files import Tree, replace_in
-from bevel_tui.records.patches import define_patch
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 _NODE = "templates/node-statefulset.yaml"
 _NAME = '{{ include "besu-node.fullname" . }}-chain'

@@ -7,6 +7,8 @@ import re
 from pathlib import Path
 from textwrap import indent
 
+from bevel_tui.charts.chart_files import Tree, replace_in, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms import besu
 from bevel_tui.platforms.besu import allowlist, chain_rules
 from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
@@ -33,9 +35,7 @@ from bevel_tui.platforms.ethereum.patch_names import (
     STARTUP_PROBE,
     STOP_SIGNAL,
 )
-from bevel_tui.records.chart_files import Tree, replace_in, replace_in_templates
-from bevel_tui.records.patches import define_patch
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 _KEY_TOOL = re.compile(
     r"^( *)FOLDER_PATH=\$\(quorum-genesis-tool (?:.*\\\n)+.*\n(?:.*\n){0,2}?.*nodekey\.pub > /tmp/enode\n", re.MULTILINE

@@ -5,11 +5,11 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.patches import Row
 from bevel_tui.platforms.besu import allowlist, containers, genesis, versions
 from bevel_tui.platforms.ethereum import patch_names
 from bevel_tui.platforms.ethereum.expected.expected_objects import CONCURRENT_PEER_UPDATES
 from bevel_tui.platforms.ethereum.patches.table import FOUNDER, HOLDS_TLS, INTERNAL, PLACEMENT, SHARED_ROWS
-from bevel_tui.records.patches import Row
 
 ALLOWLIST = "allowlist"
 CURRENT_DEFAULTS = "current defaults"

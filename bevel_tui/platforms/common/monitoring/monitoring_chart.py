@@ -11,15 +11,15 @@ import json
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, replace
 
+from bevel_tui.charts.corrections import Correction, mark_correction
+from bevel_tui.charts.pod_behaviour import describe_pods
 from bevel_tui.platforms.common import manifest_builders, release_steps
 from bevel_tui.platforms.common.organizations import namespace_of, place_release
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.names_and_ports import releases
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView, MutableObject, Object, Workload
-from bevel_tui.records.pod_behaviour import describe_pods
 from bevel_tui.records.steps import ReleaseStep
 
 VERSION = "1.0.0"

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
+from bevel_tui.charts.chart_files import PatchMismatchError, Tree, templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
-from bevel_tui.records.chart_files import PatchMismatchError, Tree, templates
-from bevel_tui.records.patches import define_patch
 
 _ACCOUNT = re.compile(r"^(?P<indent>[ ]+)serviceAccountName:.*$", re.MULTILINE)
 #: matches only at the indentation of a pod's fields, since a route's `hostname` is indented less

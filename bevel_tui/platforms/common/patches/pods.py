@@ -5,8 +5,8 @@ The modules that implement them also apply them to placeholder charts.
 
 from __future__ import annotations
 
+from bevel_tui.charts.patches import Patch
 from bevel_tui.platforms.common import container_changes, pod_policy
-from bevel_tui.records.patches import Patch
 
 POD_POLICY = Patch(pod_policy.POD_POLICY, (), pod_policy.add_pod_policy)
 NO_TRACING = Patch(pod_policy.NO_TRACING, (), pod_policy.remove_tracing)

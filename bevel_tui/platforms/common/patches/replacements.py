@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from bevel_tui.records.chart_files import Tree
+from bevel_tui.charts.chart_files import Tree
 
 
 def indent_lines(text: str) -> str:

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import re
 
-from bevel_tui.records.chart_files import PatchMismatchError, Tree, templates
+from bevel_tui.charts.chart_files import PatchMismatchError, Tree, templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.records.gateways.facts import AMBASSADOR_API
-from bevel_tui.records.patches import define_patch
 
 NO_CHART_ROUTES = "no-chart-routes"
 

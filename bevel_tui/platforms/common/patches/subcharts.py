@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 
+from bevel_tui.charts.chart_files import PatchMismatchError, Tree, replace_in_templates, templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.common.shared_charts import ACCOUNT_PULL_SECRET, EXISTING_STORAGE_CLASS
 from bevel_tui.platforms.common.vault_binding import EXISTING_BINDING
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS
-from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_in_templates, templates
-from bevel_tui.records.patches import define_patch
 
 _CLASS_NAME = re.compile(r"^( *)storageClassName:.*$", re.MULTILINE)
 _CLASS = re.compile(r"^kind: StorageClass\s*$", re.MULTILINE)

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from bevel_tui.kubernetes_objects.restricted_job import SCRATCH, JobVolume, restricted_job
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.restricted_job import SCRATCH, JobVolume, restricted_job
 
 #: the part of a Job's timeout that is reserved for pulling its image
 PULL_SECONDS = 120

@@ -9,10 +9,10 @@ from __future__ import annotations
 import base64
 from collections.abc import Iterable, Mapping, Sequence
 
+from bevel_tui.kubernetes_objects.restricted_job import JobVolume, read_reports
 from bevel_tui.platforms.common.renewal.script_job import ScriptJob, mount_keys
 from bevel_tui.records.objects import TOKEN_FOLDER, Object
-from bevel_tui.records.restricted_job import JobVolume, read_reports
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 #: environment variables that Bevel's scripts need to reach Vault
 ENVIRONMENT = ("VAULT_ADDR", "VAULT_APP_ROLE", "KUBERNETES_AUTH_PATH", "VAULT_SECRET_ENGINE", "VAULT_SECRET_PREFIX")

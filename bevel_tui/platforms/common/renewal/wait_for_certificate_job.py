@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from bevel_tui.kubernetes_objects.restricted_job import read_reports
 from bevel_tui.platforms.common.renewal.script_job import ScriptJob
-from bevel_tui.records.restricted_job import read_reports
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 #: seconds to wait for the server to present the certificate
 TIMEOUT_SECONDS = 180

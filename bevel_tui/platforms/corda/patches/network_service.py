@@ -4,6 +4,14 @@ from __future__ import annotations
 
 import re
 
+from bevel_tui.charts.chart_files import (
+    PatchMismatchError,
+    Tree,
+    replace_in,
+    replace_in_templates,
+    templates,
+)
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.corda.chart_parts import (
     AUTHORITY_DAYS,
     CERTIFICATE_DAYS,
@@ -11,14 +19,6 @@ from bevel_tui.platforms.corda.chart_parts import (
     NO_ADMIN_ROUTES,
     PUBLIC_PATHS,
 )
-from bevel_tui.records.chart_files import (
-    PatchMismatchError,
-    Tree,
-    replace_in,
-    replace_in_templates,
-    templates,
-)
-from bevel_tui.records.patches import define_patch
 
 #: the CA lifetime in days that Corda Enterprise's PKI tool uses [cenm/templates/hooks-pre-install.yaml]
 AUTHORITY = 7300

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 import textwrap
 
+from bevel_tui.charts.chart_files import PatchMismatchError, Tree, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms import corda
 from bevel_tui.platforms.common.patches.replacements import indent_lines
 from bevel_tui.platforms.corda.chart_parts import (
@@ -18,9 +20,7 @@ from bevel_tui.platforms.corda.expected_node_objects import (
     STORE_KEYS_CONTAINER,
     TOKENLESS_LOGS,
 )
-from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_in_templates
-from bevel_tui.records.patches import define_patch
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 #: Inserted before the hook's first request, to discard a Secret that an earlier run created without the network map.
 _DISCARD_INCOMPLETE_CERTS = r"""

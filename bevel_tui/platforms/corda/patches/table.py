@@ -5,10 +5,10 @@ Do not change this table, because the row order is part of a release's digest. A
 
 from __future__ import annotations
 
+from bevel_tui.charts.patches import Row
 from bevel_tui.platforms.common.pod_policy import NO_TRACING
 from bevel_tui.platforms.corda import chart_parts
 from bevel_tui.platforms.corda.expected_node_objects import REGISTRATION_CHECKED, TOKENLESS_LOGS
-from bevel_tui.records.patches import Row
 
 CLOSED = "closed"
 EXPOSED = "exposed"

@@ -11,6 +11,7 @@ import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.masking.redaction import mask_text
 from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
 from bevel_tui.platforms.ethereum.activity import pool_sample, wallet_calls
 from bevel_tui.platforms.ethereum.activity.headers import parse_address
@@ -23,7 +24,6 @@ from bevel_tui.reachability.ledger_facts import HASH_DIGITS
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.chain_activity import BlockSummary, ChainActivity
 from bevel_tui.records.client_trials import ClientTrial
-from bevel_tui.records.masking.redaction import mask_text
 from bevel_tui.records.snapshot import LedgerMetrics
 
 _NEWEST_BLOCK: RpcCall = ("eth_getBlockByNumber", ["latest", False])

@@ -20,7 +20,7 @@ from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 
 if TYPE_CHECKING:
     from eth_account.signers.local import LocalAccount

@@ -11,8 +11,8 @@ from typing import Any
 
 from bevel_tui.platforms.ethereum.ledger.abi import Abi, Entry, format_type, parse_hex
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.text import text_files
-from bevel_tui.records.text.bounded_parsers import load_json
+from bevel_tui.text import text_files
+from bevel_tui.text.bounded_parsers import load_json
 
 #: the maximum file size; it is large because solc's output for a whole project includes syntax trees
 _MAX_SIZE = 64 * text_files.MIB

@@ -46,8 +46,8 @@ from bevel_tui.records.contracts import (
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView
-from bevel_tui.records.text.shell import quoted
-from bevel_tui.records.text.spelling_suggestions import suggest_word
+from bevel_tui.text.shell import quoted
+from bevel_tui.text.spelling_suggestions import suggest_word
 
 if TYPE_CHECKING:
     from eth_account.signers.local import LocalAccount

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.ledger_manifests import (
@@ -24,7 +25,6 @@ from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.patch_names import SHORT_ENODE
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT, NO_RPC_ROUTES, RPC_PROXY, TOKEN_PORT, TOKEN_PROXY
 from bevel_tui.records.objects import MutableObject, Object
-from bevel_tui.records.pod_behaviour import ChartFile
 
 #: a patch for the node charts, and the shell function that the patched hook calls to add the node to the peer list
 CONCURRENT_PEER_UPDATES = "ethereum-peers-at-once"

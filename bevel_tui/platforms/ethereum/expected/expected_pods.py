@@ -6,15 +6,7 @@ enough to show the order of events, but short enough for a sandbox run.
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
-from bevel_tui.platforms.ethereum.rpc_interfaces import (
-    ADMINISTRATION_PORT,
-    CONTAINER,
-    TOKEN_KEY,
-    TOKEN_PORT,
-    TOKEN_SECRET,
-)
-from bevel_tui.records.pod_behaviour import (
+from bevel_tui.charts.pod_behaviour import (
     Behaviour,
     ChartBehaviour,
     Consensus,
@@ -23,6 +15,14 @@ from bevel_tui.records.pod_behaviour import (
     init_container,
     job_container,
     server_container,
+)
+from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
+from bevel_tui.platforms.ethereum.rpc_interfaces import (
+    ADMINISTRATION_PORT,
+    CONTAINER,
+    TOKEN_KEY,
+    TOKEN_PORT,
+    TOKEN_SECRET,
 )
 
 VERSION = "1.1.0"

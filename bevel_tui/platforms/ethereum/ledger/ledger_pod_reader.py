@@ -24,7 +24,7 @@ from bevel_tui.platforms.ethereum.ledger.ledger_requests import BATCH
 from bevel_tui.platforms.ethereum.ledger.ledger_script import ROLE
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 #: matches the addresses in a block or receipt that may be contracts
 _CONTRACT = re.compile(r'"(?:to|contractAddress)": ?"(0x[0-9a-fA-F]{40})"')

@@ -6,6 +6,13 @@ import re
 from itertools import pairwise
 from textwrap import indent
 
+from bevel_tui.charts.chart_files import (
+    PatchMismatchError,
+    Tree,
+    replace_in_templates,
+    templates,
+)
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.ethereum.expected.expected_objects import (
     ADD_PEER_FUNCTION,
     CONCURRENT_PEER_UPDATES,
@@ -16,13 +23,6 @@ from bevel_tui.platforms.ethereum.patch_names import (
     DROP_WS_MAPPING,
     STOP_SIGNAL,
 )
-from bevel_tui.records.chart_files import (
-    PatchMismatchError,
-    Tree,
-    replace_in_templates,
-    templates,
-)
-from bevel_tui.records.patches import define_patch
 
 _OLD_ENTRY = re.compile(
     r'^( *)function update_peers_configmap \{\n(?:.*\n)*?\1\}\n|^( *)quorum_peers_configmap="quorum-peers"\n(?:.*\n)*?\2fi\n',

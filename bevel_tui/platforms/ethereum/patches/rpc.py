@@ -8,16 +8,16 @@ from __future__ import annotations
 import json
 from collections.abc import Iterable
 
-from bevel_tui.platforms import ethereum
-from bevel_tui.platforms.common.patches.replacements import with_script
-from bevel_tui.platforms.ethereum import rpc_interfaces
-from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_ALL_APIS, IPC_FOLDER, IPC_PATH, TOKEN_PORT
-from bevel_tui.records.chart_files import (
+from bevel_tui.charts.chart_files import (
     Tree,
     read_metadata,
     replace_in,
 )
-from bevel_tui.records.patches import define_patch
+from bevel_tui.charts.patches import define_patch
+from bevel_tui.platforms import ethereum
+from bevel_tui.platforms.common.patches.replacements import with_script
+from bevel_tui.platforms.ethereum import rpc_interfaces
+from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_ALL_APIS, IPC_FOLDER, IPC_PATH, TOKEN_PORT
 
 _NODE = "templates/node-statefulset.yaml"
 _SERVICE = "templates/node-service.yaml"

@@ -8,11 +8,11 @@ Do not change these tables, because the row order is part of a release's digest.
 
 from __future__ import annotations
 
+from bevel_tui.charts.patches import Row
 from bevel_tui.platforms.common.pod_policy import NO_TRACING
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
 from bevel_tui.platforms.ethereum import patch_names, rpc_interfaces
 from bevel_tui.platforms.ethereum.expected.expected_objects import ROUTE_TIMEOUT
-from bevel_tui.records.patches import Row
 
 # traits of a node's release. HOLDS_TLS marks the one node per namespace that creates the Tessera certificate
 CLOSED = "closed"

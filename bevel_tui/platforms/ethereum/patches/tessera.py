@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import re
 
+from bevel_tui.charts.chart_files import Tree, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import MEMBER_NUMBERS
 from bevel_tui.platforms.ethereum.patch_names import (
     CERTIFICATE_NAMES,
     STOP_SIGNAL,
 )
-from bevel_tui.records.chart_files import Tree, replace_in_templates
-from bevel_tui.records.patches import define_patch
 
 #: the lines that replace the end of Tessera's script; they write to an in-memory volume
 _START_TESSERA = r"""empty='"password": ""'

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.chart_files import (
+    Tree,
+    replace_in_templates,
+)
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.ethereum.patch_names import (
     VOTE_ADDRESS,
     VOTE_METHOD,
 )
-from bevel_tui.records.chart_files import (
-    Tree,
-    replace_in_templates,
-)
-from bevel_tui.records.patches import define_patch
 
 
 @define_patch(VOTE_METHOD, "besu-propose-validator")

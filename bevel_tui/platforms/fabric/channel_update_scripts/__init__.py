@@ -7,7 +7,7 @@ signer computes the update from the channel's current configuration, and signs a
 from __future__ import annotations
 
 from bevel_tui.platforms import fabric
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 #: the subjects that change the consenters
 _CONSENTER_SUBJECTS = ("orderer", "group")

@@ -14,7 +14,7 @@ from bevel_tui.platforms.fabric.definitions.policies import IMPLICIT_RULES, list
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, find_msp_id, list_custom_msp_ids
 from bevel_tui.records.ledger_configuration import AffectedStage, BlockingSetting
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: The deadline for a commit in Fabric's samples, and that of `bevel-tui contract`, in seconds. A preset that asks for a
 #: batch timeout between the two has clients that wait longer.

@@ -20,7 +20,7 @@ from bevel_tui.platforms.fabric.definitions.ledger_messages import read_channel_
 from bevel_tui.protobuf import read_bytes, read_fields, read_number, read_text
 from bevel_tui.records import ledger_configuration
 from bevel_tui.records.ledger_configuration import LedgerSetting
-from bevel_tui.records.preset_problem import printable
+from bevel_tui.text.printable import printable
 
 BATCH_TIMEOUT = "Orderer/BatchTimeout"
 MAX_MESSAGES = "Orderer/BatchSize/max_message_count"

@@ -11,7 +11,7 @@ from bevel_tui.platforms.fabric.definitions.collections import format_collection
 from bevel_tui.platforms.fabric.definitions.committed import Definition
 from bevel_tui.platforms.fabric.definitions.ledger_messages import LedgerDefinition
 from bevel_tui.platforms.fabric.definitions.policies import Policy, Principal, parse_policy
-from bevel_tui.records.preset_problem import printable
+from bevel_tui.text.printable import printable
 
 DEFAULT_POLICY = "/Channel/Application/Endorsement"
 _COLLECTION_LABELS = {

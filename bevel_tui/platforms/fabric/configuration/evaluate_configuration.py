@@ -39,7 +39,7 @@ from bevel_tui.records.ledger_configuration import (
     SettingChange,
 )
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import printable
+from bevel_tui.text.printable import printable
 
 _BATCH_FIELDS = {
     fields.BATCH_TIMEOUT: "timeout",

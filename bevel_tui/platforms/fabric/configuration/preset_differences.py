@@ -32,7 +32,7 @@ from bevel_tui.platforms.fabric.names import (
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.ledger_configuration import MEMBERS, PresetDifference
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 MANUAL_PAGE = "docs/reference/ledger-configuration.md"
 _PORTS = {"peer": 7051, "orderer": 7050}

@@ -29,8 +29,8 @@ from bevel_tui.records.contracts import Contract, ContractCall, ContractEvent, C
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.ledger import DetailValue
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text.spelling_suggestions import suggest_word
+from bevel_tui.text.printable import printable
+from bevel_tui.text.spelling_suggestions import suggest_word
 
 __all__ = ["OPTIONS", "RUN_CLIENT", "add_to_preset", "deploy", "invoke", "list_contracts", "query", "read_client_files"]
 

@@ -26,7 +26,7 @@ from bevel_tui.platforms.fabric.steps.release_builder import msp_id
 from bevel_tui.records.contracts import ClientIdentity
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.text.shell import kubectl
 
 _PACKAGES = "@hyperledger/fabric-gateway@1 @hyperledger/fabric-protos@0.3 @grpc/grpc-js@1"
 RUN_CLIENT = f"npm install --prefix . {_PACKAGES} && node client.mjs"

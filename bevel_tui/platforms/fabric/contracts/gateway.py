@@ -31,9 +31,9 @@ from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.printable import printable
 
 ADMINISTRATOR = "admin"
 PEER_PORT = 7051

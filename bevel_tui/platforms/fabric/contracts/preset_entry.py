@@ -9,6 +9,7 @@ from pathlib import Path
 
 from pydantic import ValidationError
 
+from bevel_tui.platforms.common.image_registries import is_missing_account
 from bevel_tui.platforms.fabric.definitions.collections import parse_collections
 from bevel_tui.platforms.fabric.definitions.sources import locate_source, read_source
 from bevel_tui.platforms.fabric.names import (
@@ -19,10 +20,10 @@ from bevel_tui.platforms.fabric.settings import REGISTRY, Chaincode
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.records.contracts import ContractSource
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.image_registries import is_missing_account
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import format_path, printable
-from bevel_tui.records.text import text_files
+from bevel_tui.records.preset_problem import format_path
+from bevel_tui.text import text_files
+from bevel_tui.text.printable import printable
 
 #: the fields that are dropped from an existing entry, because the source folder supersedes them
 _REPLACED = {"external", "repository", "version", "sequence", "indexes"}

@@ -12,7 +12,7 @@ from typing import Any
 
 from bevel_tui.platforms.fabric.definitions.policies import CUSTOM_RULE, IMPLICIT_RULES, NUMBERED_ROLES, list_named_msps
 from bevel_tui.protobuf import read_bytes, read_fields, read_number, read_text
-from bevel_tui.records.preset_problem import printable
+from bevel_tui.text.printable import printable
 
 _IMPLICIT_META = 3
 

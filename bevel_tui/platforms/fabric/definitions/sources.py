@@ -15,6 +15,7 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
 
+from bevel_tui.charts import chart_files
 from bevel_tui.locations import expand_home
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -27,7 +28,6 @@ from bevel_tui.platforms.fabric.definitions.dockerfiles import (
 )
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, INDEX_PATH, Chaincode, Fabric
-from bevel_tui.records import chart_files
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ObjectRef

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
+from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.shared_names import full_name, untruncated_name
 from bevel_tui.platforms.fabric.chart_facts import (
@@ -26,7 +27,6 @@ from bevel_tui.platforms.fabric.patch_names import (
 )
 from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE, read_join_script
 from bevel_tui.records.objects import JsonView, MutableObject
-from bevel_tui.records.pod_behaviour import ChartFile
 
 ORDERER_TLS_FOLDER = "/opt/gopath/src/github.com/hyperledger/fabric/orderer/tls"
 JOIN = ("peer channel fetch 0", "peer channel join")

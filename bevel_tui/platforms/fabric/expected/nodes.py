@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.fabric import patch_names
@@ -18,7 +19,6 @@ from bevel_tui.platforms.fabric.chart_facts import (
 from bevel_tui.platforms.fabric.expected.ca import certs
 from bevel_tui.platforms.fabric.images import BEVEL_ORDERER, BEVEL_PEER
 from bevel_tui.records.objects import MutableObject
-from bevel_tui.records.pod_behaviour import ChartFile
 
 _WAIT = "# waits for the Secrets that the certificate Job writes"
 

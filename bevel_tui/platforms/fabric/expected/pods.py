@@ -7,10 +7,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
-from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
-from bevel_tui.platforms.fabric.exposure.password_names import SET_PASSWORDS_CONTAINER
-from bevel_tui.records.pod_behaviour import (
+from bevel_tui.charts.pod_behaviour import (
     ChartBehaviour,
     Consensus,
     Leadership,
@@ -20,6 +17,9 @@ from bevel_tui.records.pod_behaviour import (
     job_container,
     server_container,
 )
+from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
+from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
+from bevel_tui.platforms.fabric.exposure.password_names import SET_PASSWORDS_CONTAINER
 
 VERSION = "1.1.0"
 #: the version of the chaincode and console charts

@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from itertools import chain
 
+from bevel_tui.masking.redaction import mask_text
 from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
 from bevel_tui.platforms.fabric import discovery_messages
 from bevel_tui.platforms.fabric.gateway_messages import Signer
@@ -44,7 +45,6 @@ from bevel_tui.records.client_trials import (
     ClientTrial,
     KnownPeer,
 )
-from bevel_tui.records.masking.redaction import mask_text
 from bevel_tui.tasks import gather_or_stop
 
 #: seconds before a refused request is repeated, which is enough to finish a join or a commit

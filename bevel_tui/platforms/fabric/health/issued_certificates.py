@@ -13,6 +13,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from bevel_tui.kubernetes_objects.restricted_job import JobVolume, project_secret, read_reports
 from bevel_tui.platforms.common.pod_commands import PodCommand, PodOutput, PodRunner
 from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, REVOCATIONS, subject_values
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
@@ -25,8 +26,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.restricted_job import JobVolume, project_secret, read_reports
-from bevel_tui.records.text.shell import quoted, read_script
+from bevel_tui.text.shell import quoted, read_script
 
 if TYPE_CHECKING:
     from cryptography import x509

@@ -42,9 +42,9 @@ from bevel_tui.protobuf import encode, read_bytes, read_number
 from bevel_tui.reachability.protocols.grpc_call import GrpcError
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.ledger_configuration import LedgerConfiguration
-from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.tasks import gather_or_stop
+from bevel_tui.text.printable import printable
 
 #: for how many seconds a change counts as recent, and how many of them are read
 _RECENT_SECONDS = 24 * 3600

@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from functools import partial
 from itertools import chain
 
+from bevel_tui.kubernetes_objects.restricted_job import JobVolume, read_reports
 from bevel_tui.platforms.common.pod_commands import (
     COMMITTED,
     FailedNodes,
@@ -39,9 +40,8 @@ from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import bevel_tui_command, kubectl
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.restricted_job import JobVolume, read_reports
-from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import read_script
 
 ROLE = "fabric-transaction"
 #: how many seconds to wait for the transaction to reach every endorsing peer

@@ -19,7 +19,7 @@ from bevel_tui.platforms.fabric.network_yaml import bevel_yaml_write
 from bevel_tui.platforms.fabric.network_yaml.bevel_yaml_read import read_platform
 from bevel_tui.platforms.fabric.settings import DEFAULT_CHANNEL, Channel, Fabric
 from bevel_tui.records.network import Network, PlatformSettings
-from bevel_tui.records.preset_problem import printable
+from bevel_tui.text.printable import printable
 
 #: keys that only appear in Fabric files
 _KEYS = frozenset({

@@ -12,7 +12,7 @@ from bevel_tui.platforms.fabric.names import channels, fabric_roles, list_partne
 from bevel_tui.platforms.fabric.orderer_rules.orderer_change import ConsenterChange
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 
 def describe_changes(changes: Sequence[ConsenterChange], planned: ChannelHistory, wanted: Network) -> Iterator[Effect]:

@@ -13,7 +13,7 @@ from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_
 from bevel_tui.platforms.fabric.orderer_rules.orderer_change import ConsenterChange
 from bevel_tui.records.effects import CHANNEL, GENESIS, Effect, make_effect
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 _SYSTEM_CHANNEL = (
     "with Fabric 2.2, the system channel lists the orderers, and new orderers need that channel's latest "

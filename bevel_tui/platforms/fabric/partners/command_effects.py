@@ -15,7 +15,7 @@ from bevel_tui.platforms.fabric.settings import ExternalOrganization
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 _SENTENCES = {
     "stop": "the peers of {partners} get no blocks and cannot submit transactions while the orderers are stopped",

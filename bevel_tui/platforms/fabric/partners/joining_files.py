@@ -20,7 +20,7 @@ from bevel_tui.platforms.fabric.settings import Channel, ExternalOrganization
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.text.shell import quoted
+from bevel_tui.text.shell import quoted
 
 _POLICY_OPTIONS = {"signaturePolicy": "--signature-policy", "channelConfigPolicy": "--channel-config-policy"}
 _SCRIPT = """\

@@ -10,7 +10,7 @@ from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_me
 from bevel_tui.platforms.fabric.history import ChannelHistory, list_organizations_with_keys, read_facts, read_policies
 from bevel_tui.platforms.fabric.names import find_msp_id
 from bevel_tui.records.effects import Effect, make_effect
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: prefix of the consent names that give up the control of a channel; its name follows
 MAJORITY = "majority/"

@@ -22,8 +22,8 @@ from bevel_tui.platforms.fabric.partners.preset_rules import WITHOUT_MAJORITY
 from bevel_tui.platforms.fabric.settings import ExternalOrganization
 from bevel_tui.records.effects import CHANNEL, PARTNER_DIFFERS, PARTNER_UNCHANGED, Effect, make_effect
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.printable import printable
 
 #: prefix of the consent names that admit a partner with a file that may be outdated; its name follows
 DEFINITION = "definition/"

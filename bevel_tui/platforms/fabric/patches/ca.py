@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from textwrap import indent
 
+from bevel_tui.charts.chart_files import Tree, replace_all, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.fabric import exposure, patch_names
 from bevel_tui.platforms.fabric.exposure.password_names import (
     CA_SCRIPTS,
@@ -12,9 +14,7 @@ from bevel_tui.platforms.fabric.exposure.password_names import (
     MOUNT_PATH,
     SET_PASSWORDS_CONTAINER,
 )
-from bevel_tui.records.chart_files import Tree, replace_all, replace_in_templates
-from bevel_tui.records.patches import define_patch
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 _CA_SCRIPT_NAMES = ("set_passwords.sh", "revoke.sh")
 _CA_SCRIPTS_MOUNT = f"- {{name: ca-scripts, mountPath: {CA_SCRIPTS_PATH}}}"

@@ -6,6 +6,8 @@ import json
 import re
 from collections.abc import Iterable
 
+from bevel_tui.charts.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates, templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.fabric import patch_names, patched_scripts
 from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, INIT_ONCE_LINE
 from bevel_tui.platforms.fabric.patched_scripts import (
@@ -15,8 +17,6 @@ from bevel_tui.platforms.fabric.patched_scripts import (
     read_endorser_lines,
     read_sequence_lines,
 )
-from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates, templates
-from bevel_tui.records.patches import define_patch
 
 _INIT = re.compile(r"^ {6}initContainers:\n(?:(?! {6}containers:).*\n)+(?= {6}containers:)", re.MULTILINE)
 _VOLUME = r"^( +)- name: {name}\n\1  emptyDir:\n\1    medium: Memory\n"

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from textwrap import indent
 
+from bevel_tui.charts.chart_files import Tree, replace_all, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.fabric import exposure
 from bevel_tui.platforms.fabric.exposure.password_names import (
     ADMIN_VARIABLE,
@@ -19,9 +21,7 @@ from bevel_tui.platforms.fabric.patch_names import (
     PROXY_NAME,
     VAULT_CA,
 )
-from bevel_tui.records.chart_files import Tree, replace_all, replace_in_templates
-from bevel_tui.records.patches import define_patch
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 
 @define_patch(PROXY_NAME, "fabric-orderernode", "fabric-peernode")

@@ -5,13 +5,13 @@ from __future__ import annotations
 import re
 from textwrap import indent
 
+from bevel_tui.charts.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms import fabric
 from bevel_tui.platforms.fabric import patch_names
 from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS
 from bevel_tui.platforms.fabric.patched_scripts import BIND_COUCHDB_LOCALLY, COUCHDB_PORT
-from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates
-from bevel_tui.records.patches import define_patch
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 
 def _replace_in_settings(tree: Tree, what: str, pattern: bytes, new: bytes) -> Tree:

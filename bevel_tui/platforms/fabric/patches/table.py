@@ -6,9 +6,9 @@ instead (see `steps.corrections`).
 
 from __future__ import annotations
 
+from bevel_tui.charts.patches import Row
 from bevel_tui.platforms.common.container_changes import NO_DOWNLOADS
 from bevel_tui.platforms.fabric import patch_names
-from bevel_tui.records.patches import Row
 
 # traits of the network and the organization
 CLOSED = "closed"

@@ -10,6 +10,7 @@ from __future__ import annotations
 import base64
 from collections.abc import Iterable
 
+from bevel_tui.kubernetes_objects.restricted_job import JobVolume, read_reports
 from bevel_tui.platforms import fabric
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, LISTS_KEY, REVOCATIONS, CertificateChange
 from bevel_tui.platforms.common.renewal.script_job import PULL_SECONDS, ScriptJob
@@ -18,8 +19,7 @@ from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.restricted_job import JobVolume, read_reports
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 #: the timeout per channel
 _TIMEOUT_SECONDS = 90

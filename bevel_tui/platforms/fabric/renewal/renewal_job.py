@@ -15,6 +15,7 @@ import binascii
 import json
 from collections.abc import Iterable, Mapping, Sequence
 
+from bevel_tui.kubernetes_objects.restricted_job import SCRATCH, JobVolume, project_secret, read_reports
 from bevel_tui.platforms.common.renewal.renewal_records import (
     Enrolment,
     RenewalResults,
@@ -29,8 +30,7 @@ from bevel_tui.platforms.fabric.images import choose_ca_image
 from bevel_tui.platforms.fabric.renewal.users import name_user
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.restricted_job import SCRATCH, JobVolume, project_secret, read_reports
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 #: how many seconds to wait for each `RenewedNode`
 TIMEOUT_SECONDS = 180

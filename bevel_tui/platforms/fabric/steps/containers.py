@@ -6,6 +6,7 @@ unchanged.
 
 from __future__ import annotations
 
+from bevel_tui.charts.patches import select_patches
 from bevel_tui.platforms.common.container_changes import (
     BEVEL_ALPINE,
     TEMPORARY_FOLDER,
@@ -18,7 +19,6 @@ from bevel_tui.platforms.fabric.names import fabric_roles, read_state_database
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Object
-from bevel_tui.records.patches import select_patches
 from bevel_tui.records.steps import ReleaseStep
 
 Changes = dict[str, ContainerChange]

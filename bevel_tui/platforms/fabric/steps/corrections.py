@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from bevel_tui.charts.corrections import Correction, mark_correction
 from bevel_tui.platforms.common.container_changes import (
     COPY_CONTAINER,
     ContainerChange,
@@ -28,7 +29,6 @@ from bevel_tui.platforms.fabric.patch_names import (
     SERVER_READINESS,
 )
 from bevel_tui.platforms.fabric.steps.containers import has_grpc_web
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ReleaseStep
 

@@ -6,6 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Literal, cast
 
+from bevel_tui.charts.corrections import Correction, mark_correction
+from bevel_tui.charts.patches import select_patches
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.numbers import stringify_large_numbers
@@ -34,11 +36,9 @@ from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers, has_grpc_web
 from bevel_tui.platforms.fabric.steps.corrections import correct_release
 from bevel_tui.platforms.fabric.steps.earlier_chart_forms import earlier_forms
-from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import Object
-from bevel_tui.records.patches import select_patches
 from bevel_tui.records.pods import merge_trees
 from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, ObjectRef, ReleaseStep
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.chart_files import Tree, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms import indy
 from bevel_tui.platforms.common.patches.replacements import indent_lines
 from bevel_tui.platforms.indy.expected_objects import GENESIS_ONCE, REGISTERED_ONCE, RESUMABLE_KEYS
-from bevel_tui.records.chart_files import Tree, replace_in_templates
-from bevel_tui.records.patches import define_patch
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 #: Bash functions for the keys Job. `$1` is an identity, `$2` the JSON of its keys, `$namespace` the Job's namespace.
 _KEY_FUNCTIONS = "namespace={{ .Release.Namespace }}\n" + read_script(indy.__file__, "key_functions.sh")

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.patches import Row
 from bevel_tui.platforms.common.container_changes import NO_DOWNLOADS
 from bevel_tui.platforms.indy.expected_objects import GENESIS_ONCE, REGISTERED_ONCE, RESUMABLE_KEYS
-from bevel_tui.records.patches import Row
 
 FOUNDER = "founder"
 

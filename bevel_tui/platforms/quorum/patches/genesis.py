@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.chart_files import Tree, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.quorum.expected_objects import (
     GENESIS_FUNCTION,
     KEPT,
     PRESERVE_GENESIS,
 )
-from bevel_tui.records.chart_files import Tree, replace_in_templates
-from bevel_tui.records.patches import define_patch
 
 
 @define_patch(GENESIS_FUNCTION, "quorum-genesis")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.chart_files import Tree, replace_in, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.quorum.expected_objects import (
     DATA_VOLUME,
@@ -9,8 +11,6 @@ from bevel_tui.platforms.quorum.expected_objects import (
     PTM_URL,
     WS_UPGRADE,
 )
-from bevel_tui.records.chart_files import Tree, replace_in, replace_in_templates
-from bevel_tui.records.patches import define_patch
 
 _NODE = "templates/node-statefulset.yaml"
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.patches import Row
 from bevel_tui.platforms.ethereum import patch_names, rpc_interfaces
 from bevel_tui.platforms.ethereum.expected import expected_tessera_objects
 from bevel_tui.platforms.ethereum.expected.expected_objects import CONCURRENT_PEER_UPDATES
@@ -23,7 +24,6 @@ from bevel_tui.platforms.quorum.expected_objects import (
     PTM_URL,
     WS_UPGRADE,
 )
-from bevel_tui.records.patches import Row
 
 GENESIS_ROWS: tuple[Row, ...] = ((GENESIS_FUNCTION, FOUNDER, WITHOUT_VAULT), (PRESERVE_GENESIS, FOUNDER), PLACEMENT)
 NODE_ROWS: tuple[Row, ...] = (

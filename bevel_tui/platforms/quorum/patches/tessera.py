@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.chart_files import Tree, replace_in, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import (
     TESSERA_MODE,
     TESSERA_SCRIPT,
     TESSERA_TABLES,
     TLS_HOST,
 )
-from bevel_tui.records.chart_files import Tree, replace_in, replace_in_templates
-from bevel_tui.records.patches import define_patch
 
 
 @define_patch(TLS_HOST, "quorum-node")

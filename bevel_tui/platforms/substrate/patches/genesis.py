@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.chart_files import Tree, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms import substrate
 from bevel_tui.platforms.substrate.expected_objects import (
     BASE58_WITH_JQ,
@@ -10,9 +12,7 @@ from bevel_tui.platforms.substrate.expected_objects import (
     SUDO_KEY,
     SUDO_SECRET,
 )
-from bevel_tui.records.chart_files import Tree, replace_in_templates
-from bevel_tui.records.patches import define_patch
-from bevel_tui.records.text.shell import read_script
+from bevel_tui.text.shell import read_script
 
 
 @define_patch(SUDO_IN_SECRET, "substrate-genesis")

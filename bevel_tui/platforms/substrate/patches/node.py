@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.chart_files import Tree, replace_in_templates
+from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.substrate.expected_objects import (
     GENESIS,
     GENESIS_FOLDER,
@@ -9,8 +11,6 @@ from bevel_tui.platforms.substrate.expected_objects import (
     KEYS_KEY,
     MOUNTED_KEYS,
 )
-from bevel_tui.records.chart_files import Tree, replace_in_templates
-from bevel_tui.records.patches import define_patch
 
 _NAMESPACE = r"--namespace \{\{ \.Release\.Namespace \}\}"
 _MOUNTS = f"""\

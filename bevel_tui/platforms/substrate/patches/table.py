@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from bevel_tui.charts.patches import Row
 from bevel_tui.platforms.common.container_changes import NO_DOWNLOADS
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
 from bevel_tui.platforms.substrate.expected_objects import BASE58_WITH_JQ, MOUNTED_KEYS, SUDO_IN_SECRET
-from bevel_tui.records.patches import Row
 
 CLOSED = "closed"
 PLACED = "placed"

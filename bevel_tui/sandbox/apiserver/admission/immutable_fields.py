@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
-from bevel_tui.records.trees import copy_tree
 from bevel_tui.sandbox.apiserver.admission.pod_defaults import list_containers
 from bevel_tui.sandbox.apiserver.errors import Cause, invalid_value, not_allowed
+from bevel_tui.text.json_trees import copy_tree
 
 
 def find_forbidden_changes(resource: str, old: MutableObject, new: MutableObject) -> list[Cause]:

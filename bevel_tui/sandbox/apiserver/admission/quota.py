@@ -9,11 +9,11 @@ from decimal import Decimal
 from operator import gt, lt
 
 from bevel_tui.records.objects import ContainerSpec, JsonView, KubeObject, MutableObject, Object, Pod, get_mutable
-from bevel_tui.records.text.quantities import FACTORS, quantity
 from bevel_tui.sandbox.apiserver.admission.pod_defaults import list_containers
 from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.store import Store, StoreEvent
+from bevel_tui.text.quantities import FACTORS, quantity
 
 #: resources that a quota can count without the ``count/`` prefix
 _UNPREFIXED_RESOURCES = {

@@ -7,10 +7,10 @@ import re
 from collections.abc import Callable
 
 from bevel_tui.records.objects import ContainerSpec, JsonView, KubeObject, Object, Workload, matches_selector
-from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.apiserver.admission.object_names import DNS_LABEL, LABEL_TEXT, check_labels, check_pattern
 from bevel_tui.sandbox.apiserver.errors import Cause, invalid_value, required, too_long, unsupported
 from bevel_tui.sandbox.apiserver.kinds import Kind
+from bevel_tui.text.quantities import quantity
 
 _CONFIG_KEY = re.compile(r"[-._a-zA-Z0-9]+")
 _ENV_NAME = re.compile(r"[ -<>-~]+")

@@ -13,10 +13,10 @@ from datetime import UTC, datetime
 
 from cryptography import x509
 
+from bevel_tui.kubernetes_objects.restricted_job import MARK
 from bevel_tui.platforms.fabric.exposure.password_names import MOUNT_PATH, identity_key
 from bevel_tui.platforms.fabric.renewal.renewal_channels import CHANGES
 from bevel_tui.platforms.fabric.renewal.renewal_job import TIMEOUT_SECONDS
-from bevel_tui.records.restricted_job import MARK
 from bevel_tui.sandbox.ledger_certificates import reissue_certificate
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, running_nodes
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database

@@ -2,8 +2,8 @@
 
 import pytest
 
+from bevel_tui.kubernetes_objects.prediction import predict_object
 from bevel_tui.plan.decide.effects.access_rules import compare_access
-from bevel_tui.records.kubernetes.prediction import predict_object
 
 WARNS, OPENS, NARROWS = ("access-widens", "warning"), ("access-widens", "note"), ("gateways-narrow", "note")
 MORE_ADDRESSES = ("gateways-open", "warning")

@@ -9,6 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from bevel_tui.charts.located_chart import LocatedChart
 from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.decision import Decision, ReturningNodes
 from bevel_tui.plan.decide.effects.applied_objects import list_applied_changes, read_release_object
@@ -19,7 +20,6 @@ from bevel_tui.plan.observed.observed_state import Forbidden, ObjectList, Observ
 from bevel_tui.plan.observed.step_questions import RenderedUpgrade, UnpackedRecord
 from bevel_tui.records.effects import ShownEffects
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, HandoffStep, ObjectRef, ReleaseStep
 from bevel_tui.views.effects import format_effect

@@ -12,7 +12,7 @@ from bevel_tui.plan.planned_claims import PlannedClaim, list_claim_refs, list_pl
 from bevel_tui.platforms.common.volumes import get_size
 from bevel_tui.records.effects import Effect, locate_in_cluster
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.quantities import quantity
+from bevel_tui.text.quantities import quantity
 
 VOLUMES_GROW = "volumes-grow"
 

@@ -19,7 +19,7 @@ from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.records.effects import PERMANENT_CHANGE, Effect
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names
 
 #: The way back is accepted after these effects, but leaves their result in place. Maps each code to the words that its
 #: sentence needs in order to say so.

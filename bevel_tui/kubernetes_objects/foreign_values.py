@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from bevel_tui.records.kubernetes.comparison import replace_foreign_values
-from bevel_tui.records.masking.harmless_values import is_free_text, is_harmless, locate_items
-from bevel_tui.records.masking.redaction import MASK
+from bevel_tui.kubernetes_objects.comparison import replace_foreign_values
+from bevel_tui.masking.harmless_values import is_free_text, is_harmless, locate_items
+from bevel_tui.masking.redaction import MASK
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 
 

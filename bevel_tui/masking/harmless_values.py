@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
-from bevel_tui.records.masking.redaction import SECRET_NAME
+from bevel_tui.masking.redaction import SECRET_NAME
 
 #: fields, files, variables and options whose values are always masked, because a password can be a plain number
 _SECRET_FIELD = re.compile(

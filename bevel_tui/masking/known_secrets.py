@@ -10,7 +10,7 @@ import base64
 import contextlib
 from collections.abc import Iterator
 
-from bevel_tui.records.masking.redaction import Redaction
+from bevel_tui.masking.redaction import Redaction
 from bevel_tui.records.objects import KubeObject, Object
 
 #: shorter Secret values, or lines of them, are usually words such as "admin" that also occur in object names

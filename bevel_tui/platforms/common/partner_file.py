@@ -21,8 +21,8 @@ from typing import Any, Self
 from pydantic_core import core_schema
 
 from bevel_tui.locations import expand_home
-from bevel_tui.records.preset_problem import printable
-from bevel_tui.records.text import bounded_parsers, text_files
+from bevel_tui.text import bounded_parsers, text_files
+from bevel_tui.text.printable import printable
 
 #: the validation context of a stored preset, which must not make bevel-tui read local files
 STORED = "stored"

@@ -19,7 +19,7 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.records.text import bounded_parsers
+from bevel_tui.text import bounded_parsers
 
 #: slash-separated path, relative to the chart's root -> content
 Tree = dict[str, bytes]

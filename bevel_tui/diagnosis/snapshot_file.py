@@ -14,10 +14,10 @@ from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
+from bevel_tui.masking.redaction import Redaction
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.text import bounded_parsers, text_files
+from bevel_tui.text import bounded_parsers, text_files
 
 VERSION = 1
 #: maximum size of a decompressed snapshot in bytes; 48,000 objects take about 60 MiB

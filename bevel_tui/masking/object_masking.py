@@ -12,7 +12,7 @@ import json
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
-from bevel_tui.records.masking.redaction import MASK
+from bevel_tui.masking.redaction import MASK
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, get_mutable
 
 _SECRET_NAME = re.compile(

@@ -4,11 +4,11 @@ import json
 
 import pytest
 
-from bevel_tui.records.kubernetes.changed_objects import describe_fields, record_changes
-from bevel_tui.records.kubernetes.comparison import FieldChange
-from bevel_tui.records.kubernetes.foreign_values import mask_foreign_values
-from bevel_tui.records.masking.harmless_values import is_harmless
-from bevel_tui.records.masking.redaction import MASK
+from bevel_tui.kubernetes_objects.changed_objects import describe_fields, record_changes
+from bevel_tui.kubernetes_objects.comparison import FieldChange
+from bevel_tui.kubernetes_objects.foreign_values import mask_foreign_values
+from bevel_tui.masking.harmless_values import is_harmless
+from bevel_tui.masking.redaction import MASK
 from bevel_tui.records.snapshot import ChangedObject
 
 CONTAINER = ("spec", "template", "spec", "containers", "[node]")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import difflib
 from collections.abc import Iterable
 
-from bevel_tui.records.preset_problem import printable
+from bevel_tui.text.printable import printable
 
 
 def find_nearest(word: str, known: Iterable[str]) -> str | None:

@@ -14,10 +14,10 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
+from bevel_tui.diagnosis.snapshot_file import VERSION, from_tree, load, save, to_tree
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerMetrics, NetworkFacts, Snapshot, SnapshotStep
-from bevel_tui.records.snapshot_file import VERSION, from_tree, load, save, to_tree
 
 words = st.text(st.characters(blacklist_categories=("Cs",)), max_size=8)
 times = st.floats(0, 4e9)
@@ -114,6 +114,6 @@ def test_a_snapshot_that_unpacks_without_end_is_refused(tmp_path: Path, monkeypa
     path = tmp_path / "s.json.gz"
     path.write_bytes(gzip.compress(b'{"version": 1, "taken": 1' + b" " * (3 << 20) + b"}"))
     assert load(path).taken == 1
-    monkeypatch.setattr("bevel_tui.records.snapshot_file.MAX_SIZE", 2 << 20)
+    monkeypatch.setattr("bevel_tui.diagnosis.snapshot_file.MAX_SIZE", 2 << 20)
     with pytest.raises(BevelError, match="its content is larger than 2 MiB"):
         load(path)

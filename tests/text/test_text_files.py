@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.records.text.text_files import NotTextError, TooLargeError, decode, decompress, read_bytes, replace_file
+from bevel_tui.text.text_files import NotTextError, TooLargeError, decode, decompress, read_bytes, replace_file
 
 TEXT = "name: Zürich\n"
 

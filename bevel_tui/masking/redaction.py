@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from functools import lru_cache
 from typing import Any
 
-from bevel_tui.records.trees import map_leaves
+from bevel_tui.text.json_trees import map_leaves
 
 MASK = "******"
 #: a private key in PEM format, even if it is truncated

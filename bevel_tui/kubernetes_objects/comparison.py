@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
-from bevel_tui.records.text.quantities import number
+from bevel_tui.text.quantities import number
 
 #: kinds that bevel-tui changes without Helm, when it renews certificates, expands volumes or hands off files
 RENEWED_KINDS = ("ConfigMap", "Secret", "PersistentVolumeClaim", "StorageClass")

@@ -6,8 +6,8 @@ import pytest
 
 from bevel_tui.reachability.dns.wait import gate
 from bevel_tui.reachability.trace.explain import explain_trace
-from bevel_tui.records.text import address_names
 from bevel_tui.records.trace import Hop, PathTrace
+from bevel_tui.text import address_names
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import bevel_tui
-from bevel_tui.records.text.shell import helm, kubectl, quoted
+from bevel_tui.text.shell import helm, kubectl, quoted
 
 WORDS = (
     "east",

@@ -14,7 +14,8 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, printable
+from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error
+from bevel_tui.text.printable import printable
 
 MAX_DEPTH = 40
 #: maximum number of values after aliases are expanded; a preset with 100 organizations has about 2,000

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.records.kubernetes.comparison import SERVER_DEFAULTS, choose_item_key, select_fields
+from bevel_tui.kubernetes_objects.comparison import SERVER_DEFAULTS, choose_item_key, select_fields
 from bevel_tui.records.objects import KubeObject, KubeService, Object
 
 _EMPTY: tuple[object, ...] = (None, "", [], {})

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 
-from bevel_tui.records.chart_files import Tree
+from bevel_tui.charts.chart_files import Tree
 
 #: the name of a patch, followed by the traits that a release must have for the patch to apply
 Row = tuple[str, ...]

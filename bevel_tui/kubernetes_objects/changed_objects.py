@@ -13,9 +13,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from bevel_tui.records.kubernetes.comparison import FieldChange
-from bevel_tui.records.masking.harmless_values import is_harmless, is_secret_field, locate_items
-from bevel_tui.records.masking.redaction import MASK
+from bevel_tui.kubernetes_objects.comparison import FieldChange
+from bevel_tui.masking.harmless_values import is_harmless, is_secret_field, locate_items
+from bevel_tui.masking.redaction import MASK
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef
