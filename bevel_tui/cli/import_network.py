@@ -13,8 +13,8 @@ from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import require_new_file, write_preset
 from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.shell import quoted
-from bevel_tui.views.state_labels import plural
 
 if TYPE_CHECKING:
     from bevel_tui.network.bevel_yaml.contexts_and_namespaces import ImportedLocations

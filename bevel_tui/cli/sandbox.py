@@ -11,8 +11,8 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.output.text_stream import print_text
+from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.shell import kubectl, quoted
-from bevel_tui.views.state_labels import plural
 
 
 @click.group(cls=help_format.ClickGroup)

@@ -17,10 +17,10 @@ from textual.screen import ModalScreen, Screen
 from textual.widgets import Static
 
 from bevel_tui.key_bindings import NO_KEY
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas, measure, wrap
 from bevel_tui.ui.themes import join_lines
 from bevel_tui.ui.widgets.dialog import link_keys
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, measure, wrap
 
 #: The dialog's width with one and with two columns, and the cells used by its border, padding and scrollbar
 _NARROW = 76

@@ -7,10 +7,10 @@ from typing import ClassVar
 from textual import on
 from textual.app import ComposeResult
 
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas
 
 
 class TextScreen(BaseScreen):

@@ -1,6 +1,6 @@
 """The dark, light and high-contrast themes.
 
-Colour is never the only cue, because every state also has a word and a symbol (see `views.state_labels`). All text has
+Colour is never the only cue, because every state also has a word and a symbol (see `text.display.state_labels`). All text has
 a contrast ratio of at least 4.5:1 (WCAG AA), or 7:1 (AAA) in the high-contrast theme, which a test verifies.
 
 Users can also choose one of Textual's themes, either in the palette or with the `theme` setting.
@@ -17,7 +17,7 @@ from textual.color import Color
 from textual.content import Content
 from textual.theme import Theme
 
-from bevel_tui.views.state_labels import Line
+from bevel_tui.text.display.state_labels import Line
 
 DARK = Theme(
     name="dark",
@@ -143,7 +143,7 @@ def reduce_colours(theme: Theme) -> Theme:
     return replace(theme, variables=variables, **fields)  # type: ignore[arg-type]
 
 
-#: Maps the styles in `views.state_labels` to theme styles
+#: Maps the styles in `text.display.state_labels` to theme styles
 _STYLES = {
     "dim": "$text-muted",
     "green": "$success",
@@ -156,7 +156,7 @@ _STYLES = {
 
 
 def theme_style(style: str) -> str:
-    """Return the theme style that corresponds to a style from `views.state_labels`."""
+    """Return the theme style that corresponds to a style from `text.display.state_labels`."""
     return _STYLES.get(style, style)
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from textual.content import Content
 
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas, wrap
 
 
 def yaml_content(text: str) -> Content:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.views.state_labels import plural
+from bevel_tui.text.display.state_labels import plural
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

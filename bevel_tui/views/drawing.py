@@ -16,9 +16,9 @@ from typing import NamedTuple
 
 from rich.cells import cell_len
 
+from bevel_tui.text.display.state_labels import CAUSE, SUSPECT, Line, Span, draw_sign, glyph, plural, style
+from bevel_tui.text.display.text_width import Canvas, draw_frame, measure
 from bevel_tui.text.enumerations import join_names, sort_names
-from bevel_tui.views.state_labels import CAUSE, SUSPECT, Line, Span, draw_sign, glyph, plural, style
-from bevel_tui.views.text_width import Canvas, draw_frame, measure
 
 #: the state of a component that is not deployed yet, so nothing is known about it
 PLANNED = "planned"

@@ -6,11 +6,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from urllib.parse import urlsplit
 
 from bevel_tui.records.events import EndpointSummary
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas, command, wrap, wrap_fact
 from bevel_tui.views.address_access import describe_access
 from bevel_tui.views.next_steps import NextStep
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, command, wrap, wrap_fact
 
 _DEFAULT_PORTS = {"https": 443, "wss": 443, "grpcs": 443, "tls": 443, "ssl": 443}
 _UPGRADE = "-H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA=='"

@@ -6,7 +6,7 @@ from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.state_labels import clean
+from bevel_tui.text.display.state_labels import clean
 
 TRACED_TITLE = "A hostname cannot be reached"
 

@@ -10,9 +10,9 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.records.contracts import ContractResult
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
+from bevel_tui.text.display.state_labels import Line, clean, plural
+from bevel_tui.text.display.time_formats import duration, time_of_day
 from bevel_tui.text.enumerations import sort_names
-from bevel_tui.views.state_labels import Line, clean, plural
-from bevel_tui.views.time_formats import duration, time_of_day
 
 #: maximum number of blocks that a view retains
 KEPT = 2000

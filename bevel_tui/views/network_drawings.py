@@ -10,6 +10,7 @@ from bevel_tui.network.wizard.loss_outlook import LossOutlook, predict_losses
 from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import CAUSE, SUSPECT, draw_sign, few, style
 from bevel_tui.views.drawing import (
     AFFECTED,
     PLANNED,
@@ -21,7 +22,6 @@ from bevel_tui.views.drawing import (
 )
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
 from bevel_tui.views.situation.model import MapPlace, Situation
-from bevel_tui.views.state_labels import CAUSE, SUSPECT, draw_sign, few, style
 
 #: maximum number of symbols for one role; validation refuses larger counts, but the user may have typed one
 _MAX_NODES = 100

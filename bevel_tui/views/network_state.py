@@ -25,12 +25,12 @@ from bevel_tui.diagnosis.relations.network_presence import (
 )
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
 from bevel_tui.records.network_record import HOME, inventory_name
+from bevel_tui.text.display.state_labels import Span, glyph, plural
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.finding_groups import group_by_cause, summarize_cause
 from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.one_network import select_network
-from bevel_tui.views.state_labels import Span, glyph, plural
 
 if TYPE_CHECKING:
     from bevel_tui.records.checks import CheckResult

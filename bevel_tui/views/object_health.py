@@ -9,14 +9,14 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod
-from bevel_tui.views.state_labels import plural
+from bevel_tui.text.display.state_labels import plural
 
 #: waiting reasons that mean that a container is starting normally
 STARTING = ("", "ContainerCreating", "PodInitializing")
 
 
 class ObjectHealth(NamedTuple):
-    """An object's state (see `views.state_labels`) and a short note from its status."""
+    """An object's state (see `text.display.state_labels`) and a short note from its status."""
 
     state: str
     note: str = ""

@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from bevel_tui.records.open_items import OpenAction, OpenItem
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, draw_frame, measure, wrap
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas, draw_frame, measure, wrap
 
 TITLE = "Before you rely on it"
 

@@ -17,10 +17,10 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.gateways.external_dns_annotations import TARGETS, announced
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, NetworkFacts, Snapshot, SnapshotStep
+from bevel_tui.text.display.state_labels import plural
+from bevel_tui.text.display.tally import CheckTally, count_outcomes
 from bevel_tui.views import object_health
 from bevel_tui.views.one_network import find_network_name
-from bevel_tui.views.state_labels import plural
-from bevel_tui.views.tally import CheckTally, count_outcomes
 
 State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stopped"]
 

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.records.gateways.node_ports import describe_forwarding
 from bevel_tui.records.steps import AddressStep, DnsStep
-from bevel_tui.views.state_labels import Line, few, plural
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.text.display.state_labels import Line, few, plural
+from bevel_tui.text.display.text_width import Canvas, wrap
 
 if TYPE_CHECKING:
     from bevel_tui.plan.footprint import Footprint

@@ -12,9 +12,9 @@ from itertools import accumulate
 from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.state_labels import Line, Span, draw_sign, glyph, strip_styles, style, word
+from bevel_tui.text.display.text_width import Canvas, command, draw_frame, wrap
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.state_labels import Line, Span, draw_sign, glyph, strip_styles, style, word
-from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap
 
 if TYPE_CHECKING:
     from bevel_tui.records.checks import CheckResult

@@ -11,7 +11,7 @@ from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes, make_
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import HandoffStep
-from bevel_tui.views.state_labels import Line
+from bevel_tui.text.display.state_labels import Line
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
-from bevel_tui.views.state_labels import plural
+from bevel_tui.text.display.state_labels import plural
 
 if TYPE_CHECKING:
     from bevel_tui.plan.footprint import Footprint

@@ -13,7 +13,7 @@ from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.state_labels import OBJECT_DISPLAY_STATES, word
+from bevel_tui.text.display.state_labels import OBJECT_DISPLAY_STATES, word
 
 StepState = Literal["planned", "running", "ok", "unchanged", "failed", "timed-out", "skipped", "cancelled"]
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from bevel_tui.records.trace import Hop, PathTrace
+from bevel_tui.text.display.state_labels import Line, Span, glyph, style
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.state_labels import Line, Span, glyph, style
 
 _STATES = {"passed": "ok", "failed": "failed"}
 

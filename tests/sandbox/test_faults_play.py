@@ -16,7 +16,7 @@ from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from bevel_tui.views.state_labels import CAUSE
+from bevel_tui.text.display.state_labels import CAUSE
 from tests.marks import repeated
 from tests.sandbox.fault_playback import (
     CLUSTERS,

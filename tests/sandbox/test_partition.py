@@ -22,8 +22,8 @@ from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
+from bevel_tui.text.display.state_labels import CAUSE
 from bevel_tui.views.network_state import evaluate_networks
-from bevel_tui.views.state_labels import CAUSE
 from tests.deployed import with_deployed_copy
 from tests.sandbox.health_watch import find_line, wait_for_health, wait_for_roots, watch_healthy_network
 from tests.views.marks import draw_snapshot, list_marks

@@ -23,8 +23,8 @@ from bevel_tui.operations.deploy.plan_diff import Change, Difference, Preview
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.state import RunView
-from bevel_tui.views.text_width import Canvas
 from tests.security.poisoned_events import FORBIDDEN, POISON, leaves, poisoned
 from tests.stories import CHECKS, done, failed
 

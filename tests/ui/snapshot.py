@@ -27,8 +27,8 @@ from textual.app import App
 from textual.pilot import Pilot
 from textual.widgets import Log
 
+from bevel_tui.text.display.text_width import measure
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.text_width import measure
 from tests.ui import picture as pictures
 
 #: one size for each layout: the smallest terminal, and one with room for a second column

@@ -18,12 +18,12 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Facts, Finding
 from bevel_tui.records.release_revision import read_modified_time
 from bevel_tui.records.snapshot import ChangedObject
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.dashboard.changes import ChangeHistory
 from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.network_state import NetworkState
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import Outage, Situation
-from bevel_tui.views.text_width import Canvas
 from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, NOW, TWO, besu_pages, describe, each, take
 from tests.ui.dashboard.recorded import POD, healthy, image_gone, scaled_to_zero, stopped, unasked
 

@@ -13,11 +13,11 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.snapshot_file import from_tree, load
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.faults.catalogue import FAULTS
+from bevel_tui.text.display.state_labels import CAUSE, strip_styles
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.deployment.run_drawing import describe_reachability, describe_run
 from bevel_tui.views.drawing import AFFECTED, CONNECTED, draw
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import CAUSE, strip_styles
-from bevel_tui.views.text_width import Canvas
 from tests.diagnosis.record import comparable
 from tests.remedies.cases import CASES
 from tests.ui.dashboard.recorded import cluster_dead, healthy, scaled_to_zero, unasked, unfinished

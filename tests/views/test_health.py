@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from bevel_tui.text.display.state_labels import glyph
 from bevel_tui.views.object_health import health
-from bevel_tui.views.state_labels import glyph
 
 READY = [{"type": "Ready", "status": "True"}]
 

@@ -3,9 +3,9 @@
 import pytest
 
 from bevel_tui.records import events as ev
+from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.views.deployment.run_activity import draw_activity
 from bevel_tui.views.state import RunView
-from bevel_tui.views.text_width import Canvas, wrap
 
 
 def plain(lines):

@@ -7,12 +7,12 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.events import DnsChange, DnsRecord, DnsWaiting
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.sandbox.name_server import NameServer
+from bevel_tui.text.display.state_labels import strip_styles
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.deployment.run_problems import draw_action_items, list_run_problems
 from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import strip_styles
-from bevel_tui.views.text_width import Canvas
 from tests.stories import Story
 from tests.ui.dashboard.recorded import scaled_to_zero
 from tests.ui.runs import recording, until

@@ -1,11 +1,11 @@
 """What a screen leaves out or adds, depending on its width and its content."""
 
 from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import draw_table
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.state import RunView
-from bevel_tui.views.text_width import Canvas
 from tests.ui.runs import recording
 
 

@@ -4,8 +4,8 @@ from bevel_tui.cli.output.errors import show
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.problems import draw_problem, format_problem, from_finding, merge_equal
-from bevel_tui.views.text_width import Canvas
 
 
 def test_equal_causes_become_one_problem_with_all_places():

@@ -14,12 +14,12 @@ from bevel_tui.operations.watch.pulse_sampler import is_missing_blocks
 from bevel_tui.platforms.fabric.health.node_figures import read_page
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.snapshot import LedgerMetrics
+from bevel_tui.text.display.state_labels import strip_styles
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.dashboard.pulse_chains import PulseChainFacts
 from bevel_tui.views.dashboard.pulse_chart import ChainPulse, draw_pulse
 from bevel_tui.views.dashboard.pulse_history import KEPT_SECONDS, PulseHistory
 from bevel_tui.views.situation.model import Outage
-from bevel_tui.views.state_labels import strip_styles
-from bevel_tui.views.text_width import Canvas
 from tests.ui.dashboard.recorded import partitioned
 
 ORDERS = ChainKey("trade", "orders")

@@ -3,10 +3,10 @@
 from bevel_tui import api
 from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.records import events as ev
+from bevel_tui.text.display.state_labels import strip_styles
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.deployment.run_activity import draw_activity, draw_recent_logs, name_work
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import strip_styles
-from bevel_tui.views.text_width import Canvas
 
 
 def start_run():

@@ -6,10 +6,10 @@ import pytest
 
 from bevel_tui.records import events
 from bevel_tui.records.change_rows import ChangeRow
+from bevel_tui.text.display.state_labels import strip_styles
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.deployment.run_changes import draw_run_changes, list_row_states
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import strip_styles
-from bevel_tui.views.text_width import Canvas
 
 PLACE = {"kind": "release", "cluster": "east"}
 PEER = ChangeRow(sign="+", subject="bank/peer1", steps=("peer", "join"))

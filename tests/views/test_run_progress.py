@@ -10,13 +10,13 @@ from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.records import events as ev
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RollbackStarted, RunStarted
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.deployment.run_progress import count_steps, draw_progress
 from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.state import RunView
-from bevel_tui.views.text_width import Canvas
 from tests.stories import IMAGE
 
 ORGANIZATIONS = ("bank", "carrier", "store")

@@ -13,6 +13,8 @@ from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction
+from bevel_tui.text.display.state_labels import strip_styles
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import draw_action_items, list_failed_checks
 from bevel_tui.views.deployment.run_progress import summarize_result
@@ -23,8 +25,6 @@ from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import overview
 from bevel_tui.views.situation.current_events import list_current_events
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import strip_styles
-from bevel_tui.views.text_width import Canvas
 from tests.ui.dashboard.recorded import two_faults
 
 GATEWAY = "The gateway's Service in west selects no ready pod."

@@ -14,6 +14,8 @@ from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.ledger_configuration import BlockingSetting, LedgerChange, LedgerConfiguration, SettingChange
+from bevel_tui.text.display.state_labels import CAUSE, strip_styles, style
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.dashboard.changes import ChangeHistory
 from bevel_tui.views.dashboard.incident_lines import draw_meters
 from bevel_tui.views.dashboard.node_rows import list_node_rows
@@ -25,8 +27,6 @@ from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.overview import overview
 from bevel_tui.views.situation.chains import list_cluster_chains
 from bevel_tui.views.situation.evaluate import evaluate_situations
-from bevel_tui.views.state_labels import CAUSE, strip_styles, style
-from bevel_tui.views.text_width import Canvas
 from tests.diagnosis.fixture_files import FILES, read
 from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, TWO, besu_pages, describe, each, take
 from tests.ui.dashboard.recorded import healthy

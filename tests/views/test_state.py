@@ -19,8 +19,8 @@ from bevel_tui.records import events as ev
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.state import RunView
-from bevel_tui.views.text_width import Canvas
 
 
 def test_cluster_organization_release_resources(story):

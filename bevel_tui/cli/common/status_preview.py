@@ -12,8 +12,8 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from bevel_tui.cli.output.text_stream import is_dumb, is_terminal
+from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
     from bevel_tui.records.snapshot import NetworkFacts, Snapshot

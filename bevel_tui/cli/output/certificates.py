@@ -9,8 +9,8 @@ import re
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.certificate import Certificate
 from bevel_tui.diagnosis.certificate_list import SOON, Expiry, format_day
-from bevel_tui.views.state_labels import plural
-from bevel_tui.views.time_formats import format_time_left
+from bevel_tui.text.display.state_labels import plural
+from bevel_tui.text.display.time_formats import format_time_left
 
 JSON_VERSION = 1
 _HEADERS = ("EXPIRES", "LEFT", "CLUSTER", "ORGANIZATION", "SECRET", "CERTIFICATE")

@@ -9,9 +9,9 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.text.display.state_labels import plural
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.change_list import draw_effects, draw_headline, draw_preview, is_blocked
-from bevel_tui.views.state_labels import plural
-from bevel_tui.views.text_width import Canvas
 
 if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Change, Difference, Preview

@@ -9,11 +9,11 @@ from dataclasses import replace
 from bevel_tui.cli.output import checks, choose_renderer
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.text.display.state_labels import style, word
+from bevel_tui.text.display.time_formats import time_of_day
 from bevel_tui.views.checks import about, ordered
 from bevel_tui.views.host_rows import is_bad
 from bevel_tui.views.problems import from_check
-from bevel_tui.views.state_labels import style, word
-from bevel_tui.views.time_formats import time_of_day
 
 Key = tuple[str, str, str, str]
 

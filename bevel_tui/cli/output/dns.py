@@ -15,7 +15,7 @@ from bevel_tui.reachability.dns.zone_changes import move_into_zone
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import DnsChange
-from bevel_tui.views.state_labels import style
+from bevel_tui.text.display.state_labels import style
 
 JSON_VERSION = 1
 

@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.problem import Problem, Severity
 from bevel_tui.records.survey import Answer
+from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.state_labels import plural
 
 
 def text(printer: TextStream, answers: Sequence[Answer], *, wide: bool = False) -> None:

@@ -7,10 +7,10 @@ from dataclasses import replace
 from xml.etree import ElementTree
 
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.text.display.state_labels import clean
+from bevel_tui.text.display.tally import count_outcomes
 from bevel_tui.views.checks import about, ordered, read_outcome
 from bevel_tui.views.problems import format_problem, from_check
-from bevel_tui.views.state_labels import clean
-from bevel_tui.views.tally import count_outcomes
 
 
 def to_junit(results: Sequence[CheckResult], *, network: str) -> str:

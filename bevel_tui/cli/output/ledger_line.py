@@ -9,8 +9,8 @@ from collections.abc import Iterable, Sequence
 
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.text.display.state_labels import clean
 from bevel_tui.views.checks import choose_ledger_state, ledger
-from bevel_tui.views.state_labels import clean
 
 
 def print_ledger_line(printer: TextStream, results: Sequence[CheckResult]) -> None:

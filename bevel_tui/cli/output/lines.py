@@ -14,11 +14,11 @@ from bevel_tui import api
 from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events
+from bevel_tui.text.display.state_labels import Span, few, plural, strip_styles, style, word
+from bevel_tui.text.display.time_formats import duration, time_of_day
 from bevel_tui.views.checks import about
 from bevel_tui.views.run_parts import StepView
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Span, few, plural, strip_styles, style, word
-from bevel_tui.views.time_formats import duration, time_of_day
 from bevel_tui.views.trace import draw_hops
 
 #: Minimum seconds between two lines about the same waiting step.

@@ -15,14 +15,14 @@ from rich.text import Text
 from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.transient_lines import TransientLines
 from bevel_tui.records.events import REMOVAL_LISTED, AnyEvent, Notice, RunFinished
+from bevel_tui.text.display.state_labels import Line, clean
+from bevel_tui.text.display.text_width import Canvas, wrap_text
 from bevel_tui.views.deployment.run_activity import draw_activity
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import draw_action_items
 from bevel_tui.views.deployment.run_progress import draw_progress
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, clean
-from bevel_tui.views.text_width import Canvas, wrap_text
 
 #: Size limits on large terminals: the width in cells, and the height of the step table in lines.
 _MAX_WIDTH = 110

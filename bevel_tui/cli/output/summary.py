@@ -13,6 +13,8 @@ from bevel_tui.cli.output.ledger_line import print_ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.state_labels import Span, few, plural, word
+from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.address_access import describe_access
 from bevel_tui.views.checks import cells
 from bevel_tui.views.deployment.check_causes import list_check_causes
@@ -26,8 +28,6 @@ from bevel_tui.views.next_steps import NextStep, lines
 from bevel_tui.views.problems import from_run
 from bevel_tui.views.run_parts import BAD, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Span, few, plural, word
-from bevel_tui.views.time_formats import duration
 
 
 def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (), is_short: bool = False) -> None:

@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, ClassVar, TextIO
 import click
 
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.state_labels import Span, clean, draw_sign, glyph, strip_styles, style, word
+from bevel_tui.text.display.state_labels import Span, clean, draw_sign, glyph, strip_styles, style, word
 
 if TYPE_CHECKING:
     from bevel_tui.views.problems import Paragraph
@@ -64,7 +64,7 @@ def fit_to_terminal(text: str, stream: TextIO, *, hang: int | None = None, margi
     width = measure_terminal(stream)
     if not width:
         return text
-    from bevel_tui.views.text_width import wrap_text
+    from bevel_tui.text.display.text_width import wrap_text
 
     return "\n".join(wrap_text(text, width - margin, hang))
 
@@ -102,7 +102,7 @@ class TextStream:
         if not self.width or len(strip_styles(line)) <= self.width:
             self._write_spans(line)
             return
-        from bevel_tui.views.text_width import wrap_for_terminal
+        from bevel_tui.text.display.text_width import wrap_for_terminal
 
         for piece in wrap_for_terminal(self.width - 1, *line, hang=hang):
             self._write_spans(piece)

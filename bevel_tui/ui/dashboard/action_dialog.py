@@ -14,6 +14,8 @@ from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
+from bevel_tui.text.display import text_width
+from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.ui.activity import start_activity, warn_before_quitting
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
@@ -26,8 +28,6 @@ from bevel_tui.ui.widgets.dialog import (
     make_yes_button,
     show_choice_dialog,
 )
-from bevel_tui.views import text_width
-from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
     from textual.app import App

@@ -20,6 +20,7 @@ from textual.content import Content
 from textual.widgets import DataTable, Static
 
 from bevel_tui.records.errors import BevelError
+from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.shell import quoted
 from bevel_tui.text.text_files import replace_file
 from bevel_tui.ui.activity import activity
@@ -31,7 +32,6 @@ from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views.problems import format_error
-from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
     from bevel_tui.operations.adopt.releases_to_networks import Adopted, RunningNetwork

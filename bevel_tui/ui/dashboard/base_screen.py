@@ -17,6 +17,7 @@ from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.shell import kubectl
 from bevel_tui.ui.activity import activity, show_activity, start_activity
 from bevel_tui.ui.base import FILTER, BaseScreen
@@ -31,7 +32,6 @@ from bevel_tui.ui.widgets.table import Table
 from bevel_tui.views.deployment.run_problems import list_record_texts
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.problems import format_problem, from_finding
-from bevel_tui.views.state_labels import clean
 
 ACT = Binding("a", "act", "Actions", id="dashboard.act", tooltip="Choose an action, then confirm it")
 #: Bindings for screens that list objects or findings

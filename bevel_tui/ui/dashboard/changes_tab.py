@@ -7,13 +7,13 @@ from textual.containers import Vertical
 from textual.content import Content
 from textual.widgets import Static
 
+from bevel_tui.text.display.state_labels import clean
+from bevel_tui.text.display.time_formats import format_moment
 from bevel_tui.ui.dashboard.base_screen import RowTable
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.table import Table, plain_cell, state_cell
 from bevel_tui.views.dashboard.changes import ChangeEntry
-from bevel_tui.views.state_labels import clean
-from bevel_tui.views.time_formats import format_moment
 
 
 class ChangesTab(Vertical):

@@ -10,6 +10,8 @@ from textual.binding import Binding, BindingType
 
 from bevel_tui import api
 from bevel_tui.api.simulation import read_loopback_routes
+from bevel_tui.text.display.state_labels import Line, clean
+from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.text_screen import TextScreen
@@ -18,8 +20,6 @@ from bevel_tui.ui.widgets.dialog import notify_errors, show_dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.views.endpoint_commands import call, draw_endpoints, find_loopbacks
-from bevel_tui.views.state_labels import Line, clean
-from bevel_tui.views.text_width import Canvas, wrap
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

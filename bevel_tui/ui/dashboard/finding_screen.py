@@ -14,6 +14,8 @@ from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import Line, clean, glyph, style
+from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen, subject_of
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
@@ -22,8 +24,6 @@ from bevel_tui.views.finding_groups import describe_cause, describe_locations, g
 from bevel_tui.views.finding_subject import is_traced_cause, locate_subject, name_cause, name_subject
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.problems import draw_problem
-from bevel_tui.views.state_labels import Line, clean, glyph, style
-from bevel_tui.views.text_width import Canvas, wrap
 
 
 class FindingScreen(SourceScreen):

@@ -18,6 +18,9 @@ from textual.geometry import Region
 from textual.message import Message
 
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import Line, draw_sign, strip_styles
+from bevel_tui.text.display.text_width import Canvas, wrap
+from bevel_tui.text.display.time_formats import format_moment
 from bevel_tui.ui.dashboard.base_screen import OPEN
 from bevel_tui.ui.dashboard.log_pane import FollowedLog, LogPane
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
@@ -35,9 +38,6 @@ from bevel_tui.views.dashboard.node_rows import find_main_container
 from bevel_tui.views.objects import ScreenSubject, find_pods
 from bevel_tui.views.problems import draw_problem, from_error
 from bevel_tui.views.situation.model import CausalChain, ChainLink, Situation
-from bevel_tui.views.state_labels import Line, draw_sign, strip_styles
-from bevel_tui.views.text_width import Canvas, wrap
-from bevel_tui.views.time_formats import format_moment
 
 _MIN_WIDTH_FOR_SIDE = 120
 #: From the most to the least spacious layout: a line for each meter, blank lines, and the lines for a cause

@@ -9,6 +9,7 @@ from textual.app import App
 from textual.screen import Screen
 
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import clean
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.kind_screen import KindScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS, ObjectScreen
@@ -16,7 +17,6 @@ from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, Tab
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.state_labels import clean
 
 #: kubectl's short names, which k9s users are used to typing
 _SHORT_NAMES = {

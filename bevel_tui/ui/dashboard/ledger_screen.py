@@ -20,6 +20,8 @@ from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction
+from bevel_tui.text.display.state_labels import Line, clean, strip_styles
+from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import activity, show_activity
 from bevel_tui.ui.base import BaseScreen
@@ -40,8 +42,6 @@ from bevel_tui.views.ledger_explorer import (
     list_details,
     summarize_transaction,
 )
-from bevel_tui.views.state_labels import Line, clean, strip_styles
-from bevel_tui.views.text_width import Canvas, wrap
 
 #: The number of blocks to load initially, and the maximum number of rows to list
 _INITIAL_BLOCKS = 100

@@ -16,10 +16,10 @@ from rich.text import Text
 from textual.widgets import Log
 
 from bevel_tui.diagnosis.logs.log_lines import extract_message, remove_escape_codes
-from bevel_tui.views.state_labels import Line, clean, glyph, style
-from bevel_tui.views.text_filter import is_match
-from bevel_tui.views.text_width import Canvas, wrap
-from bevel_tui.views.time_formats import time_of_day
+from bevel_tui.text.display.state_labels import Line, clean, glyph, style
+from bevel_tui.text.display.text_filter import is_match
+from bevel_tui.text.display.text_width import Canvas, wrap
+from bevel_tui.text.display.time_formats import time_of_day
 
 #: The maximum number of log lines to keep
 LINES = 5_000

@@ -11,12 +11,12 @@ from textual import work
 
 from bevel_tui.diagnosis.logs.log_lines import has_message
 from bevel_tui.records.errors import BevelError
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.dashboard.log_box import LogEntry, draw_message
 from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.dashboard.incident_lines import draw_rule
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas
 
 #: The number of log lines to keep, which is more than any terminal can show
 _LOG_LINES = 100

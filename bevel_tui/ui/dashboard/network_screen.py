@@ -11,6 +11,7 @@ from bevel_tui.api.evidence import read_secret_values
 from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.network.model import Network
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import clean
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.dashboard.base_screen import SourceScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
@@ -27,7 +28,6 @@ from bevel_tui.views.checks import is_closable
 from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.open_items import choose_verb
 from bevel_tui.views.report.assistant_text import write_prompt
-from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
     from bevel_tui.ui.wizard.network_actions import NetworkActions

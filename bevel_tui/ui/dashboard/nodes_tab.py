@@ -7,6 +7,8 @@ from textual import on
 from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical
 
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.dashboard.base_screen import RowTable
 from bevel_tui.ui.dashboard.log_pane import FollowedLog, LogPane
 from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource
@@ -23,8 +25,6 @@ from bevel_tui.views.dashboard.node_table import (
     name_node,
     sort_nodes,
 )
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas
 
 _HELP = "A node is healthy if it responds. Cert: days until its certificate expires."
 #: The minimum terminal width for showing the log, and the fraction of the width that the log uses

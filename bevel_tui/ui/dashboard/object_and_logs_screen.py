@@ -19,6 +19,9 @@ from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import MutableObject, get_mutable
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import Line, clean
+from bevel_tui.text.display.text_width import Canvas, wrap
+from bevel_tui.text.display.time_formats import time_of_day
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.dashboard.base_screen import ACT, SourceScreen
 from bevel_tui.ui.dashboard.log_box import LogBox
@@ -29,9 +32,6 @@ from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.ui.yaml_text import yaml_lines
 from bevel_tui.views.objects import ScreenSubject, describe_object, find_containers
 from bevel_tui.views.report.recorded_logs import find_recorded
-from bevel_tui.views.state_labels import Line, clean
-from bevel_tui.views.text_width import Canvas, wrap
-from bevel_tui.views.time_formats import time_of_day
 
 #: The object kinds that this screen can display
 OBJECTS = frozenset(

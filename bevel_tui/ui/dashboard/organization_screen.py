@@ -11,6 +11,7 @@ from textual.binding import BindingType
 from textual.widgets import Tree
 
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import clean, draw_sign, style, word
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen, subject_of
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
@@ -22,7 +23,6 @@ from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
 from bevel_tui.views.deployment.release_tree import ObjectRow, ReleaseRow, releases
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import OverviewPlace, belongs
-from bevel_tui.views.state_labels import clean, draw_sign, style, word
 
 _WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet", "Job", "Pod")
 _RANKS = {kind: rank for rank, kind in enumerate(_WORKLOADS)}

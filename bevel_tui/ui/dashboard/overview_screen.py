@@ -18,6 +18,8 @@ from textual.widgets import Input
 
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.dashboard import jump_targets
 from bevel_tui.ui.dashboard.action_dialog import (
@@ -58,8 +60,6 @@ from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.open_items import draw_open_line
 from bevel_tui.views.overview import ClusterRow, OrganizationRow
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas
 
 #: Seconds after a key or a click in which the tab does not change by itself
 _BUSY_SECONDS = 10.0

@@ -14,6 +14,8 @@ from textual.widgets import ContentSwitcher
 
 from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import glyph, plural
+from bevel_tui.text.display.time_formats import duration
 from bevel_tui.ui.dashboard.changes_tab import ChangesTab
 from bevel_tui.ui.dashboard.incident_tab import IncidentTab
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
@@ -22,8 +24,6 @@ from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.textual_internals import get_mapped_key
 from bevel_tui.ui.widgets.tabs import TabbedBox
 from bevel_tui.views.situation.model import CausalChain
-from bevel_tui.views.state_labels import glyph, plural
-from bevel_tui.views.time_formats import duration
 
 #: Tab titles by widget ID. Reachability needs the room of the map, so it is a screen that repeats these titles.
 TABS = {

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from textual import events, on
 
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.views.dashboard.place_details import draw_place, index_places
 from bevel_tui.views.drawing import RenderedDrawing
-from bevel_tui.views.text_width import Canvas
 
 
 class PlacePanel(Lines):

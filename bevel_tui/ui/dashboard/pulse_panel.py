@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.dashboard.pulse_chart import ChainPulse, draw_pulse
-from bevel_tui.views.text_width import Canvas
 
 #: Seconds between redraws. Nothing is repainted unless the picture has changed.
 _REDRAW_PERIOD = 0.5

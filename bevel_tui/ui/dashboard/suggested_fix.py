@@ -12,13 +12,13 @@ from bevel_tui.api.repairs import is_fix
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, format_action_label, list_common_fixes
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
 from bevel_tui.views.finding_groups import describe_cause
 from bevel_tui.views.problems import draw_problem
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, wrap
 
 
 def get_key(widget: Widget, action: str) -> str:

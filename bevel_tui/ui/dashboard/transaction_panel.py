@@ -13,13 +13,14 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.contracts import Contract, ContractCall, ContractResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import NodeHeight
+from bevel_tui.text.display import text_width
+from bevel_tui.text.display.state_labels import Line, clean, glyph, style
+from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, show_dialog, show_error
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views import ledger_explorer, text_width
-from bevel_tui.views.state_labels import Line, clean, glyph, style
-from bevel_tui.views.text_width import Canvas, wrap
+from bevel_tui.views import ledger_explorer
 
 
 class TransactionPanel(Lines):

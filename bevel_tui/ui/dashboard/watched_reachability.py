@@ -10,6 +10,8 @@ from textual.binding import Binding, BindingType
 
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.ui.base import close_screens_above
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT
@@ -25,8 +27,6 @@ from bevel_tui.views.dashboard.node_rows import list_node_rows
 from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.host_rows import HostRow
 from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, wrap
 
 
 class WatchedReachability(ReachabilityScreen, NetworkScreen):

@@ -13,12 +13,12 @@ from textual.screen import ModalScreen
 from textual.widgets import Static
 
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.text.display.state_labels import Line, clean, draw_sign
+from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.ui.themes import join_lines
 from bevel_tui.views.checks import about, format_phases
 from bevel_tui.views.host_rows import is_bad
 from bevel_tui.views.problems import draw_problem, from_check
-from bevel_tui.views.state_labels import Line, clean, draw_sign
-from bevel_tui.views.text_width import Canvas, wrap
 
 _MAX_WIDTH = 110
 

@@ -10,6 +10,8 @@ from textual.app import App, ComposeResult
 from textual.binding import Binding, BindingType
 
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas, draw_headline, wrap
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
@@ -28,8 +30,6 @@ from bevel_tui.views.host_table import summarize_reachability
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.run_parts import DONE
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
 _REDRAW_EVERY = 0.2
 _COPY = Binding("y", "copy", "Copy", id="reach.copy", tooltip="Copy endpoints, calls or suggested commands")

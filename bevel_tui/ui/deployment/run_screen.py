@@ -19,6 +19,8 @@ from textual.screen import Screen
 
 from bevel_tui.api.contracts import has_contracts
 from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.state_labels import Line, clean
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import activity
@@ -44,8 +46,6 @@ from bevel_tui.views.endpoint_commands import call
 from bevel_tui.views.open_items import choose_verb, draw_open_items
 from bevel_tui.views.problems import format_problem
 from bevel_tui.views.run_parts import BAD, StepView
-from bevel_tui.views.state_labels import Line, clean
-from bevel_tui.views.text_width import Canvas
 
 #: Seconds between redraws
 REDRAW_EVERY = 0.1

@@ -10,12 +10,12 @@ from textual.geometry import Region, Size
 from textual.message import Message
 from textual.strip import Strip
 
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.deployment.run_outline import OutlineRow, draw, outline, urgent
 from bevel_tui.views.run_parts import BAD
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas
 
 
 class RunTree(Lines):

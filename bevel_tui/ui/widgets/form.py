@@ -25,11 +25,11 @@ from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import explain_term
 from bevel_tui.network.wizard.questions import FieldGroup
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath
+from bevel_tui.text.display.state_labels import glyph, style
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import theme_style
 from bevel_tui.ui.widgets.card import Card, group_into_cards
 from bevel_tui.ui.widgets.choice import Choice, ListedChoice, move_focus
-from bevel_tui.views.state_labels import glyph, style
 
 #: The label width in cells, which must match wizard.tcss
 _LABEL_WIDTH = 28

@@ -7,7 +7,7 @@ from textual.content import Content
 from textual.reactive import reactive
 from textual.widget import Widget
 
-from bevel_tui.views.state_labels import clean
+from bevel_tui.text.display.state_labels import clean
 
 
 class Header(Widget):

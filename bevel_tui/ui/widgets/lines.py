@@ -1,6 +1,6 @@
 """A scrollable, searchable view of styled lines. Only visible lines are rendered, so long texts stay fast.
 
-A line is a tuple of (text, style) spans, as produced by `views`. The styles come from `views.state_labels` and are
+A line is a tuple of (text, style) spans, as produced by `views`. The styles come from `text.display.state_labels` and are
 coloured by the theme.
 """
 
@@ -19,10 +19,10 @@ from textual.message import Message
 from textual.scroll_view import ScrollView
 from textual.strip import Strip
 
-from bevel_tui.views.state_labels import Line, strip_styles
-from bevel_tui.views.text_filter import is_match, mark_matches
+from bevel_tui.text.display.state_labels import Line, strip_styles
+from bevel_tui.text.display.text_filter import is_match, mark_matches
 
-#: Maps the styles in `views.state_labels` and the cursor styles to component classes
+#: Maps the styles in `text.display.state_labels` and the cursor styles to component classes
 _CLASSES = {
     "": "lines--plain",
     "dim": "lines--dim",
@@ -156,7 +156,7 @@ class Lines(ScrollView, can_focus=True):
             self._go_to_match(matching[index % len(matching)])
 
     def style_of(self, kind: str) -> Style:
-        """Return the theme style that corresponds to a style from `views.state_labels`."""
+        """Return the theme style that corresponds to a style from `text.display.state_labels`."""
         if kind not in self._style_cache:  # a lookup walks all ancestors, which is too slow per line
             self._style_cache[kind] = self._look_up_style(kind)
         return self._style_cache[kind]

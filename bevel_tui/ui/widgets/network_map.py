@@ -9,10 +9,10 @@ from textual import events
 from textual.binding import Binding, BindingType
 from textual.message import Message
 
+from bevel_tui.text.display.text_filter import is_match
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.drawing import Drawing, DrawingPart, RenderedDrawing, draw
-from bevel_tui.views.text_filter import is_match
-from bevel_tui.views.text_width import Canvas
 
 
 class NetworkMap(Lines):

@@ -15,7 +15,7 @@ from textual.style import Style
 from textual.visual import RenderOptions, Visual
 from textual.widgets import OptionList
 
-from bevel_tui.views.text_filter import is_match
+from bevel_tui.text.display.text_filter import is_match
 
 
 class OptionEntry(Visual):

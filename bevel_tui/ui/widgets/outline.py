@@ -11,7 +11,7 @@ from rich.text import Text
 from textual.widgets import Tree
 from textual.widgets.tree import TreeNode
 
-from bevel_tui.views.text_filter import is_match
+from bevel_tui.text.display.text_filter import is_match
 
 T = TypeVar("T")
 

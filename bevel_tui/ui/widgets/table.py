@@ -19,9 +19,9 @@ from textual.content import Content
 from textual.strip import Strip
 from textual.widgets import DataTable
 
+from bevel_tui.text.display.state_labels import clean, glyph, style, word
+from bevel_tui.text.display.text_filter import is_match
 from bevel_tui.ui.textual_internals import clear_table_caches
-from bevel_tui.views.state_labels import clean, glyph, style, word
-from bevel_tui.views.text_filter import is_match
 
 #: A row's key and cells. The row with key `a/b` is a child of the row with key `a`.
 Row = tuple[str, tuple[Text, ...]]

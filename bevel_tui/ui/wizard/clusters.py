@@ -22,6 +22,7 @@ from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.labels import Label
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
+from bevel_tui.text.display.text_filter import is_match
 from bevel_tui.ui.activity import activity, show_activity
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.card import Card
@@ -35,7 +36,6 @@ from bevel_tui.ui.wizard.preview import MIN_WIDTH_FOR_SIDE_PREVIEW
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
 from bevel_tui.views.problems import format_error
-from bevel_tui.views.text_filter import is_match
 
 #: Seconds to batch survey results before drawing them
 _BATCH_SECONDS = 0.05

@@ -9,8 +9,8 @@ from rich.text import Text
 
 from bevel_tui.network.wizard.choices import name_gateway
 from bevel_tui.records.survey import SurveyRow
+from bevel_tui.text.display.state_labels import few
 from bevel_tui.ui.widgets.options import FactList
-from bevel_tui.views.state_labels import few
 
 _STATES = {
     "waiting": "· pending",

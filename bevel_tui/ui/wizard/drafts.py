@@ -18,8 +18,8 @@ from typing import TYPE_CHECKING, Any, Literal
 from bevel_tui import locations
 from bevel_tui.masking.url_credentials import strip_credentials
 from bevel_tui.text.bounded_parsers import load_json
+from bevel_tui.text.display.state_labels import few, plural
 from bevel_tui.text.text_files import MIB, read_text, replace_file
-from bevel_tui.views.state_labels import few, plural
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.ui.help import Hint
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.views.drawing import Drawing, DrawingPart, RenderedDrawing, draw
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas, wrap
 
 #: The minimum terminal width for showing the preview beside the questions
 MIN_WIDTH_FOR_SIDE_PREVIEW = 120

@@ -27,6 +27,8 @@ from bevel_tui.network.wizard.permanent_questions import find_skipped_question
 from bevel_tui.plan.forecast import Forecast
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
+from bevel_tui.text.display.state_labels import plural
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import join_lines
@@ -53,8 +55,6 @@ from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.effects import list_needed_names
 from bevel_tui.views.plan_needs import draw_needs
 from bevel_tui.views.problems import format_error
-from bevel_tui.views.state_labels import plural
-from bevel_tui.views.text_width import Canvas
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions

@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
 from bevel_tui.ui.wizard.drafts import DraftStore, Source, StoredDraft, export_answers, restore_answers
 from bevel_tui.ui.wizard.recent_presets import RecentPresets
-from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
     from textual.app import App

@@ -24,6 +24,7 @@ from bevel_tui.network.wizard.questions import FieldGroup
 from bevel_tui.network.wizard.settings import Setting, describe_default, find_lock, list_settings
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
+from bevel_tui.text.display.state_labels import clean, plural
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help import with_help
@@ -36,7 +37,6 @@ from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.change_list import is_blocked
 from bevel_tui.views.effects import list_effect_rows, rank_effects
-from bevel_tui.views.state_labels import clean, plural
 
 if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Preview

@@ -24,6 +24,7 @@ from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
 from bevel_tui.records.errors import BevelError
+from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import activity, show_activity
 from bevel_tui.ui.base import BaseScreen
@@ -32,7 +33,6 @@ from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.themes import theme_style
 from bevel_tui.ui.widgets.options import DescribedOptions
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -241,8 +241,8 @@ class StartScreen(BaseScreen):
         self._show_preview()
 
     def _show_preview(self) -> None:
+        from bevel_tui.text.display.text_width import Canvas
         from bevel_tui.ui.wizard import start_preview
-        from bevel_tui.views.text_width import Canvas
 
         selected = self._selected_id
         for widget in self.query("#start-preview") if selected else ():

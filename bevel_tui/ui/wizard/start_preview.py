@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from time import time
 from typing import TYPE_CHECKING
 
+from bevel_tui.text.display.state_labels import Line, clean
+from bevel_tui.text.display.text_width import Canvas, wrap, wrap_badge, wrap_fact
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, draw
-from bevel_tui.views.state_labels import Line, clean
-from bevel_tui.views.text_width import Canvas, wrap, wrap_badge, wrap_fact
 
 if TYPE_CHECKING:
     from bevel_tui.ui.wizard.drafts import StoredDraft

@@ -10,14 +10,14 @@ from textual.binding import Binding, BindingType
 from bevel_tui import api
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.state_labels import Line, draw_sign
+from bevel_tui.text.display.text_width import Canvas, command, wrap
 from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.text_screen import TextScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.problems import draw_problem, from_error
-from bevel_tui.views.state_labels import Line, draw_sign
-from bevel_tui.views.text_width import Canvas, command, wrap
 
 _HELP = "Press y to copy the equivalent command."
 

@@ -7,12 +7,12 @@ from itertools import groupby
 
 from bevel_tui.diagnosis.health.model import Answer
 from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.state_labels import Line, Span, glyph, style
+from bevel_tui.text.display.text_width import Canvas, command, measure, wrap, wrap_briefly, wrap_fact
+from bevel_tui.text.display.time_formats import format_moment, format_period
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.problems import EFFECTS, has_separate_command
 from bevel_tui.views.situation.model import CausalChain, ChainLink, QuorumMeter, Situation
-from bevel_tui.views.state_labels import Line, Span, glyph, style
-from bevel_tui.views.text_width import Canvas, command, measure, wrap, wrap_briefly, wrap_fact
-from bevel_tui.views.time_formats import format_moment, format_period
 from bevel_tui.views.trace import describe_working_hops, draw_hops
 
 _MEMBER_SIGNS: dict[Answer, Span] = {"yes": ("● ", "green"), "no": ("✗ ", "bold red"), "unknown": ("? ", "yellow")}

@@ -10,6 +10,9 @@ from bevel_tui.diagnosis.certificate_list import expiry
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.text.display.state_labels import Line, Span, few, glyph, plural, style
+from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.text.display.time_formats import format_time_left
 from bevel_tui.views.checks import is_closable, list_exposures
 from bevel_tui.views.dashboard.node_rows import NodeRow, count_nodes, list_node_rows
 from bevel_tui.views.drawing import Drawing
@@ -22,9 +25,6 @@ from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import Situation
-from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
-from bevel_tui.views.text_width import Canvas
-from bevel_tui.views.time_formats import format_time_left
 
 
 @dataclass(frozen=True, slots=True)

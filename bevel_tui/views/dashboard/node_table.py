@@ -12,13 +12,13 @@ from bevel_tui.diagnosis.certificate import Certificate
 from bevel_tui.diagnosis.certificate_list import SOON, format_day
 from bevel_tui.diagnosis.node_certificates import find_node_certificate
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import Line, Span, glyph, strip_styles, style
+from bevel_tui.text.display.text_width import Canvas, measure, wrap
+from bevel_tui.text.display.time_formats import format_time_left
 from bevel_tui.views.dashboard.node_rows import NodeRow
 from bevel_tui.views.dashboard.pod_usage import Usage, UsageHistory, draw_cpu_trend, format_cpu, format_memory
 from bevel_tui.views.drawing import name_role
 from bevel_tui.views.overview import list_node_metrics
-from bevel_tui.views.state_labels import Line, Span, glyph, strip_styles, style
-from bevel_tui.views.text_width import Canvas, measure, wrap
-from bevel_tui.views.time_formats import format_time_left
 
 #: the title of the CPU chart, which is read together with the column before it
 _TREND = " "

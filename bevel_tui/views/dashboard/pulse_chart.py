@@ -13,13 +13,13 @@ from statistics import median
 from typing import NamedTuple
 
 from bevel_tui.records.chain_reading import ChainKey
+from bevel_tui.text.display.state_labels import Line, Span
+from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.dashboard.pulse_chains import PulseChainFacts
 from bevel_tui.views.dashboard.pulse_history import KEPT_SECONDS, Counted, PulseHistory
 from bevel_tui.views.network_state import StateName
 from bevel_tui.views.situation.model import Outage
-from bevel_tui.views.state_labels import Line, Span
-from bevel_tui.views.text_width import Canvas
-from bevel_tui.views.time_formats import duration
 
 _BARS = " ▁▂▃▄▅▆▇█"
 _BLANK = (" ", "")

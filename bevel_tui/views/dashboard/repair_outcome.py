@@ -16,9 +16,9 @@ from bevel_tui.diagnosis.relations.rollouts import STARTING
 from bevel_tui.records.actions import Subject
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import Line, clean, glyph
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.network_state import NetworkState
-from bevel_tui.views.state_labels import Line, clean, glyph
-from bevel_tui.views.text_width import Canvas
 
 #: seconds until a repair's changes have reached the snapshots, and the nodes have been queried again
 SETTLE_SECONDS = 15.0

@@ -7,14 +7,14 @@ from collections.abc import Mapping
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import Line, plural
+from bevel_tui.text.display.text_width import Canvas, measure, wrap_briefly
+from bevel_tui.text.display.time_formats import format_period
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import list_exposures
 from bevel_tui.views.finding_groups import describe_harmless_changes
 from bevel_tui.views.network_state import RESUME
 from bevel_tui.views.situation.model import Situation
-from bevel_tui.views.state_labels import Line, plural
-from bevel_tui.views.text_width import Canvas, measure, wrap_briefly
-from bevel_tui.views.time_formats import format_period
 
 #: from this width, a wrapped headline has room to continue below its sentence
 _WIDE = 100

@@ -5,6 +5,9 @@ from __future__ import annotations
 import re
 
 from bevel_tui.network.catch_up import describe_briefly
+from bevel_tui.text.display.state_labels import Line, plural, style, word
+from bevel_tui.text.display.text_width import Canvas, draw_frame
+from bevel_tui.text.display.time_formats import clock
 from bevel_tui.views.deployment.run_outline import name_problem
 from bevel_tui.views.deployment.run_topics import (
     assign_topics,
@@ -15,9 +18,6 @@ from bevel_tui.views.deployment.run_topics import (
 )
 from bevel_tui.views.run_parts import BAD, StepView
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, plural, style, word
-from bevel_tui.views.text_width import Canvas, draw_frame
-from bevel_tui.views.time_formats import clock
 
 #: what a release is for: the end of its chart's name, a pattern for its own name, and the words, which can use the
 #: pattern's groups and the organization. Other releases, such as nodes, already have the name that the user knows.

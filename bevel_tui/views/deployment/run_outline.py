@@ -9,15 +9,15 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
+from bevel_tui.text.display.state_labels import Line, Span, style, word
+from bevel_tui.text.display.text_filter import is_match
+from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.text.display.time_formats import clock
 from bevel_tui.views.deployment.run_progress import count_steps
 from bevel_tui.views.deployment.run_topics import name_step
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, ResourceView, StepView
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, Span, style, word
-from bevel_tui.views.text_filter import is_match
-from bevel_tui.views.text_width import Canvas
-from bevel_tui.views.time_formats import clock
 
 #: states from most to least urgent; a parent takes the most urgent state of its children
 _BY_URGENCY = ("failed", "timed-out", "running", "planned", "cancelled", "skipped", "ok", "unchanged")

@@ -12,6 +12,9 @@ from datetime import tzinfo
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.state_labels import Line, draw_sign, glyph, plural, style, word
+from bevel_tui.text.display.text_width import Canvas, command, draw_frame, wrap, wrap_fact
+from bevel_tui.text.display.time_formats import clock, duration, time_of_day
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
@@ -22,9 +25,6 @@ from bevel_tui.views.host_table import summarize_reachability
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, draw_sign, glyph, plural, style, word
-from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap, wrap_fact
-from bevel_tui.views.time_formats import clock, duration, time_of_day
 
 
 def draw_result(view: RunView, canvas: Canvas, *, example: str = "", open_items: Sequence[Line] = ()) -> list[Line]:

@@ -11,6 +11,9 @@ from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import DnsChange, DnsWaiting
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.state_labels import Line, glyph, plural, style
+from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
+from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.check_causes import list_check_causes
 from bevel_tui.views.deployment.run_topics import qualify_step_name
@@ -19,9 +22,6 @@ from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.problems import draw_problem_frame, from_check, from_finding, from_run, merge_equal
 from bevel_tui.views.run_parts import BAD, StepView, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, glyph, plural, style
-from bevel_tui.views.text_width import Canvas, draw_frame, wrap
-from bevel_tui.views.time_formats import duration
 
 #: who creates the records in each DNS mode, if not the user
 _CREATORS = {

@@ -8,13 +8,13 @@ from datetime import tzinfo
 from bevel_tui.records.effects import CHANGES_PENDING, OTHERS_STAY
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import CLUSTER_ABSENT, DATA_KEPT, NOTHING_INSTALLED, RunFinished
+from bevel_tui.text.display.state_labels import Line, Span, glyph, plural, style, word
+from bevel_tui.text.display.text_width import Canvas, draw_headline, measure, wrap_badge
+from bevel_tui.text.display.time_formats import clock, duration, time_of_day
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.deployment.run_topics import describe_work
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line, Span, glyph, plural, style, word
-from bevel_tui.views.text_width import Canvas, draw_headline, measure, wrap_badge
-from bevel_tui.views.time_formats import clock, duration, time_of_day
 
 _DONE = {"deploy": "deployed", "destroy": "removed", "check": "checked"}
 _NOUNS = {"deploy": "Deployment", "destroy": "Removal", "check": "Check"}

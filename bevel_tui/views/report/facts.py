@@ -8,6 +8,8 @@ from datetime import UTC, datetime
 from bevel_tui import __version__
 from bevel_tui.records.checks import CATEGORIES, CheckResult
 from bevel_tui.records.events import ReleaseApplied, RunFinished
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.deployment.run_changes import list_row_states
 from bevel_tui.views.deployment.run_drawing import describe_run
@@ -18,8 +20,6 @@ from bevel_tui.views.host_table import draw_reachability_summary, draw_table, li
 from bevel_tui.views.report.stored_problems import dump_problem
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Line
-from bevel_tui.views.text_width import Canvas
 
 #: increment this when a field is renamed or its meaning changes
 FORMAT = 1

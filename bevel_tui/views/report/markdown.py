@@ -6,11 +6,11 @@ import re
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.records.objects import JsonView
+from bevel_tui.text.display.state_labels import clean, word
+from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.address_access import describe_reported_access
 from bevel_tui.views.problems import format_problem
 from bevel_tui.views.report.stored_problems import load_problem
-from bevel_tui.views.state_labels import clean, word
-from bevel_tui.views.time_formats import duration
 
 #: characters that have a special meaning in Markdown
 _SPECIAL = re.compile(r"([\\`*_{}\[\]<>|#])")

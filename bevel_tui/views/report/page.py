@@ -11,13 +11,13 @@ from html import escape
 
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.problem import Problem
+from bevel_tui.text.display.state_labels import clean, plural, word
+from bevel_tui.text.display.tally import count_outcomes
+from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.address_access import describe_reported_access
 from bevel_tui.views.problems import format_problem
 from bevel_tui.views.report.markdown import CHANGE_COLUMNS, OUTCOMES, describe_domain, list_change_cells, name_source
 from bevel_tui.views.report.stored_problems import load_problem
-from bevel_tui.views.state_labels import clean, plural, word
-from bevel_tui.views.tally import count_outcomes
-from bevel_tui.views.time_formats import duration
 
 _STYLE = """
 :root { color-scheme: light dark; --ink: #1c2230; --dim: #545c6d; --line: #dde1ea; --page: #f6f7fa; --card: #ffffff; --ok: #1c6e2f; --bad: #b3162b;

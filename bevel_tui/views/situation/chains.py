@@ -17,6 +17,7 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import parse_time
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ChangedObject, Snapshot
+from bevel_tui.text.display.state_labels import CAUSE, SUSPECT, plural
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.drawing import find_worst
 from bevel_tui.views.finding_groups import (
@@ -33,7 +34,6 @@ from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, 
 from bevel_tui.views.situation.node_marks import is_about_node
 from bevel_tui.views.situation.periods import convert_time, find_failure_time
 from bevel_tui.views.situation.place_marks import list_closed_clusters
-from bevel_tui.views.state_labels import CAUSE, SUSPECT, plural
 
 #: findings about these kinds only repeat that a node does not respond
 _SYMPTOM_KINDS = frozenset({"Ledger", "Host", "Service"})

@@ -19,9 +19,9 @@ from bevel_tui.records.events import (
     StepFinished,
     StepStarted,
 )
+from bevel_tui.text.display.state_labels import strip_styles
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import strip_styles
-from bevel_tui.views.text_width import Canvas
 
 SNAPSHOTS = Path(__file__).parent / "snapshots"
 

@@ -210,7 +210,7 @@ def test_nothing_from_a_cluster_is_interpreted_by_a_terminal(terminal):
     from bevel_tui.cli.output.live import frame, text
     from bevel_tui.cli.output.renderer import make_aborted_event
     from bevel_tui.records.errors import BevelError, Code, ExitCode
-    from bevel_tui.views.text_width import Canvas
+    from bevel_tui.text.display.text_width import Canvas
 
     assert harmless(said(evil_events()))
     assert "\\x1b]0;owned\\x07" in said(evil_events())

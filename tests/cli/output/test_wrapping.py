@@ -12,7 +12,7 @@ from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, HIDDEN
 from bevel_tui.cli.common.confirmation import confirm
 from bevel_tui.cli.output.text_stream import TextStream, print_text
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.text_width import wrap_text
+from bevel_tui.text.display.text_width import wrap_text
 
 PROSE = "When you redeploy the network, bevel-tui shows the records for its new address."
 

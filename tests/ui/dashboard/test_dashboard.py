@@ -17,6 +17,7 @@ from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
@@ -37,7 +38,6 @@ from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.finding_groups import group_by_cause
 from bevel_tui.views.problems import draw_problem, from_finding
-from bevel_tui.views.text_width import Canvas
 from tests.stories import T0
 from tests.ui.contrast import legible
 from tests.ui.dashboard.dashboard_driver import dashboard, drawn, text

@@ -5,9 +5,9 @@ import re
 import pytest
 
 from bevel_tui.sandbox.ledgers.common.log_formats import format_besu_line, format_fabric_line
+from bevel_tui.text.display.state_labels import strip_styles
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.dashboard.log_box import LogEntry, draw_message
-from bevel_tui.views.state_labels import strip_styles
-from bevel_tui.views.text_width import Canvas
 
 STAMP = "2026-11-27T05:00:00.123456789Z "
 CLOCK = r"\d\d:\d\d:\d\d"

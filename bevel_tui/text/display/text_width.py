@@ -8,8 +8,8 @@ from dataclasses import dataclass
 
 from rich.cells import cell_len, set_cell_size
 
+from bevel_tui.text.display.state_labels import Line, Span, clean, draw_sign, glyph, strip_styles, style
 from bevel_tui.text.shell import SHELL_WORD
-from bevel_tui.views.state_labels import Line, Span, clean, draw_sign, glyph, strip_styles, style
 
 _OPTION = re.compile(r"--?[\w-]+")
 #: where to break a word that is longer than a line, in order of preference: after a dot or slash, after a hyphen,

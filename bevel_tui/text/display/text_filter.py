@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from bevel_tui.views.state_labels import Line, Span
+from bevel_tui.text.display.state_labels import Line, Span
 
 
 def is_match(text: str, pattern: str) -> bool:

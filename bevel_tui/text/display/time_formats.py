@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from datetime import datetime, tzinfo
 
-from bevel_tui.views.state_labels import plural
+from bevel_tui.text.display.state_labels import plural
 
 
 def duration(seconds: float) -> str:

@@ -1,0 +1,1 @@
+"""Styled lines for screens and terminals: state symbols, widths, times and filters."""
