@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
 if TYPE_CHECKING:
+    from bevel_tui.backup.backup_file import Backup
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.backup.backup_file import Backup
     from bevel_tui.records.errors import BevelError
 
 
@@ -29,21 +29,21 @@ async def take_backup(
     If an organization cannot be backed up, `on_failure` is called with its name and the error, and the other backups
     are still returned. Raises BevelError if there is no `on_failure` or if every organization fails.
     """
-    from bevel_tui.operations.backup.take_backups import take_backups
+    from bevel_tui.backup.take_backups import take_backups
 
     return await take_backups(network, kubeconfig, vault, on_failure, retired_contexts)
 
 
 def seal_backup(backup: Backup, recipients: Iterable[str]) -> bytes:
     """Encrypt a backup for the given public keys (``age1...``, ``ssh-ed25519 ...``). Raises BevelError(usage)."""
-    from bevel_tui.operations.backup.backup_file import seal
+    from bevel_tui.backup.backup_file import seal
 
     return seal(backup, recipients)
 
 
 def unseal_backup(content: bytes, identities: Sequence[bytes]) -> Backup:
     """Decrypt a backup, given the contents of age or SSH key files. Raises BevelError(usage)."""
-    from bevel_tui.operations.backup.backup_file import unseal
+    from bevel_tui.backup.backup_file import unseal
 
     return unseal(content, identities)
 
@@ -66,7 +66,7 @@ async def restore_backup(
     Raises BevelError: a cluster error, or destructive-change (before changing anything) if the cluster has different
     keys or the organization's nodes are still running in the cluster that the backup came from.
     """
-    from bevel_tui.operations.backup.restore import restore
+    from bevel_tui.backup.restore import restore
 
     return await restore(backup, context, kubeconfig, vault, allow_destructive, warn)
 
@@ -116,7 +116,7 @@ async def save_network_volumes(
     returned without volumes, or with the remaining volumes if only some claims are missing. If there is no
     `on_failure`, or if an error affects all organizations, BevelError is raised and no files are left behind.
     """
-    from bevel_tui.operations.backup.save_volumes import save
+    from bevel_tui.backup.save_volumes import save
 
     return await save(
         network,
@@ -136,7 +136,7 @@ def publish_volumes(backup: Backup, folder: Path) -> None:
 
     Raises BevelError on failure, including when a name is already taken.
     """
-    from bevel_tui.operations.backup.save_volumes import publish
+    from bevel_tui.backup.save_volumes import publish
 
     publish(folder, backup.volumes)
 
@@ -157,8 +157,8 @@ async def check_volumes(
     """
     import asyncio
 
-    from bevel_tui.operations.backup.check_archives import require_unchanged_files
-    from bevel_tui.operations.backup.restore_volumes import check_cluster
+    from bevel_tui.backup.check_archives import require_unchanged_files
+    from bevel_tui.backup.restore_volumes import check_cluster
 
     await asyncio.to_thread(require_unchanged_files, backup, folder)
     await check_cluster(backup, context, kubeconfig, storage_class, allow_destructive)
@@ -184,7 +184,7 @@ async def restore_volumes(
     Raises BevelError on failure. The next call then restarts from the unfinished volume. If an archive is cut off or
     corrupted, its volume is not created, and the error is raised after the other volumes have been restored.
     """
-    from bevel_tui.operations.backup.restore_volumes import restore
+    from bevel_tui.backup.restore_volumes import restore
 
     return await restore(
         backup,

@@ -18,9 +18,9 @@ from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
+    from bevel_tui.backup.backup_file import Backup
     from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.backup.backup_file import Backup
 
 Tell = Callable[[str], None]
 Volumes = Literal["none", "snapshot", "copy"]
@@ -48,8 +48,8 @@ def read_recipients(keys_or_files: Sequence[str]) -> list[str]:
 
     Raises BevelError(usage) if a key is invalid.
     """
-    from bevel_tui.operations.backup.backup_file import read_file
-    from bevel_tui.operations.backup.key_files import parse_recipients
+    from bevel_tui.backup.backup_file import read_file
+    from bevel_tui.backup.key_files import parse_recipients
 
     keys = []
     for text in keys_or_files:
@@ -65,7 +65,7 @@ def create_key(path: Path) -> tuple[Path, str]:
     """Generate a private age key like `age-keygen`, and return its path and the public key. Never overwrites a file."""
     import pyrage
 
-    from bevel_tui.operations.backup.backup_file import write_new_file
+    from bevel_tui.backup.backup_file import write_new_file
 
     identity = pyrage.x25519.Identity.generate()
     return write_new_file(path, f"# public key: {identity.to_public()}\n{identity}\n".encode()), str(
@@ -131,7 +131,7 @@ def _describe_success(backups: Sequence[Backup]) -> str:
 
 
 async def _record_backups(network: Network, backups: Sequence[Backup], kubeconfig: str | None, warn: Tell) -> list[str]:
-    from bevel_tui.operations.backup.record_backups import has_current_keys, record_backups
+    from bevel_tui.backup.record_backups import has_current_keys, record_backups
 
     complete = [backup for backup in backups if has_current_keys(network, backup)]
     if complete and not await record_backups(network, complete, kubeconfig):
@@ -168,7 +168,7 @@ def _combine_failures(first: BevelError, *others: BevelError) -> BevelError:
 def _write_backup(backup: Backup, options: BackupOptions, tell: Tell) -> None:
     from rich.filesize import decimal
 
-    from bevel_tui.operations.backup.backup_file import file_stem, write_new_file
+    from bevel_tui.backup.backup_file import file_stem, write_new_file
 
     steps.publish_volumes(backup, options.folder)
     path = write_new_file(options.folder / f"{file_stem(backup)}.age", steps.seal_backup(backup, options.recipients))
@@ -182,7 +182,7 @@ def _write_backup(backup: Backup, options: BackupOptions, tell: Tell) -> None:
 def _warn_about_omissions(
     network: Network, backups: Sequence[Backup], options: BackupOptions, failures: Sequence[BevelError], warn: Tell
 ) -> None:
-    from bevel_tui.operations.backup.decide.completeness import describe_gaps, unsaved_volumes
+    from bevel_tui.backup.decide.completeness import describe_gaps, unsaved_volumes
 
     for gap in describe_gaps(network, *backups):
         warn(gap)
@@ -195,7 +195,7 @@ def _warn_about_omissions(
 
 def _report_missing_objects(network: Network, backup: Backup) -> list[BevelError]:
     """Return an error if the backup is missing objects that the preset's nodes need, or else an empty list."""
-    from bevel_tui.operations.backup.decide.completeness import describe_missing_objects, missing_objects
+    from bevel_tui.backup.decide.completeness import describe_missing_objects, missing_objects
 
     missing = missing_objects(network, backup)
     if not missing:
@@ -221,8 +221,8 @@ def open_backup(
     """
     from functools import partial
 
-    from bevel_tui.operations.backup.backup_file import read_file
-    from bevel_tui.operations.backup.key_files import unlock_key_file
+    from bevel_tui.backup.backup_file import read_file
+    from bevel_tui.backup.key_files import unlock_key_file
 
     identities = [unlock_key_file(read_file(key), partial(ask_passphrase, key)) for key in key_files]
     return steps.unseal_backup(read_file(file), identities), identities
@@ -250,7 +250,7 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
 
     Deploy the network afterwards. Raises BevelError.
     """
-    from bevel_tui.operations.backup import check_archives, restore_volumes
+    from bevel_tui.backup import check_archives, restore_volumes
 
     context = options.context
     folder = options.folder
@@ -286,14 +286,14 @@ def choose_kubeconfig(backup: Backup, context: str, kubeconfig: str | None) -> s
     An explicit `kubeconfig` takes precedence. When restoring to the backup's own context, the default is the kubeconfig
     that the backup's preset specifies for that cluster.
     """
-    from bevel_tui.operations.backup.restore import find_saved_kubeconfig
+    from bevel_tui.backup.restore import find_saved_kubeconfig
 
     return kubeconfig or (find_saved_kubeconfig(backup) if context == backup.context else None)
 
 
 def find_backed_up_network(backup: Backup) -> Network | None:
     """Return the preset that was deployed when the backup was taken, or None if bevel-tui had not deployed one."""
-    from bevel_tui.operations.backup.decide.decide_restore import read_deployed_network
+    from bevel_tui.backup.decide.decide_restore import read_deployed_network
 
     try:
         return read_deployed_network(backup)
@@ -303,7 +303,7 @@ def find_backed_up_network(backup: Backup) -> Network | None:
 
 def _warn_about_gaps(backup: Backup, warn: Tell) -> None:
     """Warn about anything that the nodes need but the backup does not contain."""
-    from bevel_tui.operations.backup.decide.completeness import (
+    from bevel_tui.backup.decide.completeness import (
         describe_gaps,
         describe_missing_objects,
         missing_objects,

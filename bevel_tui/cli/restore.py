@@ -75,8 +75,8 @@ def command(
       bevel-tui restore FILE --key key.txt --context new-west
       bevel-tui deploy --preset my-network.yaml
     """
+    from bevel_tui.backup.choose_target import choose_target
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.operations.backup.choose_target import choose_target
 
     backup, identities = open_backup(file, keys, _ask_passphrase)
     if context:

@@ -33,10 +33,10 @@ NOT_HERE = {
     r"curl -s http://member-carrier|printf 'Authorization": "a name in the reader's own DNS",
     r"kubectl .* port-forward |kubectl .* exec besu-node": "needs a running container",
     r"age-keygen |bevel-tui backup .*age1\.\.\.|bevel-tui restore ": (
-        "needs the reader's key: tests/operations/backup/test_sealed_backup.py and test_restore.py generate one"
+        "needs the reader's key: tests/backup/test_sealed_backup.py and test_restore.py generate one"
     ),
     r"bevel-tui cleanup |.*(--context (spare|old-west)|west=new-west)": (
-        "needs another cluster: tests/operations/backup/test_drill_and_move.py runs the drill and the move"
+        "needs another cluster: tests/backup/test_drill_and_move.py runs the drill and the move"
     ),
     r"kubectl .* delete namespace |bevel-tui deploy previous\.yaml": "a rollback, which needs a backup and the reader's key",
     r"bevel-tui renew ": "a Fabric network, and Besu's is deployed here: tests/operations/renewal/test_renewal.py renews one",

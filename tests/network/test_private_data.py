@@ -5,6 +5,8 @@ from __future__ import annotations
 import pytest
 import yaml
 
+from bevel_tui.backup.backup_file import Backup, SavedVolume
+from bevel_tui.backup.decide.completeness import describe_gaps
 from bevel_tui.network import private_gaps
 from bevel_tui.network.fatal_losses import (
     describe_cluster_losses,
@@ -15,8 +17,6 @@ from bevel_tui.network.fatal_losses import (
 from bevel_tui.network.load import parse
 from bevel_tui.network.open_items import list_open_items
 from bevel_tui.network.services import list_private_stores
-from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
-from bevel_tui.operations.backup.decide.completeness import describe_gaps
 from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
 from bevel_tui.records.events import Notice
 from bevel_tui.views.deployment.run_results import collect_results

@@ -6,15 +6,15 @@ import functools
 import itertools
 from dataclasses import replace
 
+from bevel_tui.backup.backup_file import SavedVolume
+from bevel_tui.backup.decide.decide_restore import decide_restore
+from bevel_tui.backup.decide.decide_restored_volumes import decide_restored_volumes
+from bevel_tui.backup.decide.select_objects import select_backup
+from bevel_tui.backup.restore import mark_restored
+from bevel_tui.backup.restore_volumes import build_completion_patch
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from bevel_tui.operations.backup.backup_file import SavedVolume
-from bevel_tui.operations.backup.decide.decide_restore import decide_restore
-from bevel_tui.operations.backup.decide.decide_restored_volumes import decide_restored_volumes
-from bevel_tui.operations.backup.decide.select_objects import select_backup
-from bevel_tui.operations.backup.restore import mark_restored
-from bevel_tui.operations.backup.restore_volumes import build_completion_patch
 from bevel_tui.plan.decide.decide_cleanup import decide_cleanup
 from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.decide.replaced_clusters import find_moves

@@ -15,6 +15,7 @@ import yaml
 
 from bevel_tui import api
 from bevel_tui.api.previews import compare_export
+from bevel_tui.backup.decide.decide_volumes import decide_volumes
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.operation import NetworkOperation, evaluate_in
 from bevel_tui.clusters.options import RunOptions
@@ -23,7 +24,6 @@ from bevel_tui.clusters.shared_connections import get_shared_connections, share_
 from bevel_tui.clusters.state.find_networks import find_networks
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations, seen_by
-from bevel_tui.operations.backup.decide.decide_volumes import decide_volumes
 from bevel_tui.operations.connections import open_clusters
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.plan_diff import compare_deployment

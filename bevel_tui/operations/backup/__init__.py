@@ -1,1 +1,1 @@
-"""Back up and restore the data that an organization cannot recover from other nodes, using one encrypted file."""
+"""Keep released import paths working. The code is in `backup`."""

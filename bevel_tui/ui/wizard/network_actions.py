@@ -54,9 +54,9 @@ from bevel_tui.views.renewal import describe_renewal, list_next_steps
 if TYPE_CHECKING:
     from textual.app import App
 
+    from bevel_tui.backup.backup_file import Backup
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.backup.backup_file import Backup
     from bevel_tui.records.renewal import Renewal
     from bevel_tui.ui.wizard.session import Setup
 

@@ -8,11 +8,11 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.api.backup_files import BackupOptions, write_backups
+from bevel_tui.backup import save_volumes
 from bevel_tui.clusters.nodes import node_stops
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.operations.backup import save_volumes
 from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, serve

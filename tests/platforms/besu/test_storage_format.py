@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui import api
+from bevel_tui.backup.decide.decide_volumes import _select_metadata
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.operations.backup.decide.decide_volumes import _select_metadata
 from bevel_tui.plan.observed.node_volumes import NodeVolume
 from bevel_tui.plan.observed.volume_formats import ANNOTATION, plan_format, read_format
 from bevel_tui.records.objects import KubeObject
