@@ -84,8 +84,8 @@ async def due_renewals(
     """
     from bevel_tui.clusters.connect_clusters import cluster_error
     from bevel_tui.clusters.kube.client import ApiError
-    from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
-    from bevel_tui.operations.renewal.renew import find_due_renewals
+    from bevel_tui.renewal.decide.due_certificates import RenewalScope
+    from bevel_tui.renewal.renew import find_due_renewals
 
     try:
         return await find_due_renewals(network, RenewalScope(within, authorities, tuple(new_keys)), kubeconfig)
@@ -116,8 +116,8 @@ async def renew(
     """
     from bevel_tui.clusters.connect_clusters import cluster_error
     from bevel_tui.clusters.kube.client import ApiError
-    from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
-    from bevel_tui.operations.renewal.renew import renew as run
+    from bevel_tui.renewal.decide.due_certificates import RenewalScope
+    from bevel_tui.renewal.renew import renew as run
 
     scope = RenewalScope(within, authorities, tuple(new_keys), tuple(allow_destructive))
     try:

@@ -82,7 +82,7 @@ def command(
         raise click.UsageError("Use either --ca or --new-key.")
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.platforms.registry import platform
-    from bevel_tui.views.renewal import describe_renewal, list_next_steps, list_renewal_pauses
+    from bevel_tui.renewal.progress_text import describe_renewal, list_next_steps, list_renewal_pauses
 
     network = options.load_deployed(preset)
 
@@ -167,7 +167,7 @@ def _require_all_renewed(reports: Sequence[Renewal]) -> None:
 
 
 def _describe_success(network: Network, work: list[Renewal], new_keys: tuple[str, ...]) -> list[str]:
-    from bevel_tui.views.renewal import list_next_steps
+    from bevel_tui.renewal.progress_text import list_next_steps
 
     if new_keys:
         users = join_names(f"{user.organization}/{user.name}" for user in work)

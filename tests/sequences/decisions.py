@@ -28,14 +28,14 @@ from bevel_tui.operations.connections import open_clusters
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.plan_diff import compare_deployment
 from bevel_tui.operations.deploy.propose import make_command, make_proposal
-from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
-from bevel_tui.operations.renewal.renew import find_due_renewals
 from bevel_tui.operations.watch.decide_repair import RevisionObjects, decide_repair
 from bevel_tui.plan.decide.proposal import Proposal, make_caching_planner
 from bevel_tui.records.actions import Action
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.problem import ProblemError
 from bevel_tui.records.steps import NamespaceStep, ReleaseStep
+from bevel_tui.renewal.decide.due_certificates import RenewalScope
+from bevel_tui.renewal.renew import find_due_renewals
 from tests.sequences import commands, table
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.workplace import Workplace

@@ -77,7 +77,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
         await execute_plan(run, ctx, proposal.plan.steps)
         await record_check_results(ctx, ctx.checks.pending_clusters)
     if _is_complete(run) and run.network.monitoring is not None:
-        from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
+        from bevel_tui.operations.certificates.expiry_alert import update_expiry_alerts
 
         await update_expiry_alerts(proposal.reachable_network, run.clusters)
 

@@ -5,10 +5,10 @@ They run after the plan's steps, because newly created channels need the revocat
 
 from __future__ import annotations
 
+from bevel_tui.operations.certificates import revocation
+from bevel_tui.operations.certificates.organization_state import OrganizationRenewal, read_own_organizations
+from bevel_tui.operations.certificates.revocation_record import publish_lists, read_record, write_record
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.operations.renewal import revocation
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, read_own_organizations
-from bevel_tui.operations.renewal.revocation_record import publish_lists, read_record, write_record
 from bevel_tui.plan.decide.steps.revocations import list_requested_revocations, select_subjects
 from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.plan.observed.user_states import is_published, list_deviations, list_unfinished

@@ -21,6 +21,7 @@ from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import SWITCH
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
+from bevel_tui.renewal.progress_text import describe_renewal, list_next_steps
 from bevel_tui.text.display.state_labels import clean, few, plural, strip_styles
 from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import start_activity
@@ -49,7 +50,6 @@ from bevel_tui.views.change_list import list_preview_lines
 from bevel_tui.views.confirmation_text import targets
 from bevel_tui.views.effects import format_effect, list_needed_names
 from bevel_tui.views.network_state import RESUME, NetworkState
-from bevel_tui.views.renewal import describe_renewal, list_next_steps
 
 if TYPE_CHECKING:
     from textual.app import App

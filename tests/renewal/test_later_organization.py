@@ -11,7 +11,7 @@ from bevel_tui import api
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.deployed import with_deployed_copy
 
-PRESET = Path(__file__).parents[3] / "presets" / "fabric-one-cluster.yaml"
+PRESET = Path(__file__).parents[2] / "presets" / "fabric-one-cluster.yaml"
 
 
 @pytest.mark.repeated

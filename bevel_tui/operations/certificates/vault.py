@@ -6,9 +6,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 
 from bevel_tui.clusters.operation import evaluate_in
+from bevel_tui.operations.certificates.certificate_jobs import run_script
+from bevel_tui.operations.certificates.organization_state import OrganizationRenewal, RenewalSite
 from bevel_tui.operations.object_parts import SCHEDULING, select_fields
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, RenewalSite
-from bevel_tui.operations.renewal.renewal_jobs import run_script
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.organization_certificates import find_preparing_container, renewal_error
 from bevel_tui.platforms.common.renewal import vault_job

@@ -10,8 +10,8 @@ from collections import defaultdict
 from collections.abc import Mapping
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, RenewalSite
-from bevel_tui.operations.renewal.vault import set_vault_entries
+from bevel_tui.operations.certificates.organization_state import OrganizationRenewal, RenewalSite
+from bevel_tui.operations.certificates.vault import set_vault_entries
 from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, EnrolledIdentity, parse_certificate
 from bevel_tui.records.steps import ObjectRef

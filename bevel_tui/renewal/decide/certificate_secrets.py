@@ -8,7 +8,6 @@ from dataclasses import dataclass
 
 from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.plan.observed.organization_certificates import read_expiry
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -27,6 +26,7 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.renewal import Renewal, State
 from bevel_tui.records.snapshot import CertificateFacts
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.renewal.decide.due_certificates import RenewalScope
 
 
 @dataclass(frozen=True, slots=True)

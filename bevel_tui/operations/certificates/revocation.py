@@ -19,12 +19,12 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.kubernetes_objects.restricted_job import read_reports
-from bevel_tui.operations.renewal.enrolment import enrol_identities
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, reread_secrets
-from bevel_tui.operations.renewal.renewal_jobs import run_script, sign_with_ca
-from bevel_tui.operations.renewal.revocation_record import publish_lists
-from bevel_tui.operations.renewal.secret_data import patch_secret
-from bevel_tui.operations.renewal.vault import set_vault_entries
+from bevel_tui.operations.certificates.certificate_jobs import run_script, sign_with_ca
+from bevel_tui.operations.certificates.enrolment import enrol_identities
+from bevel_tui.operations.certificates.organization_state import OrganizationRenewal, reread_secrets
+from bevel_tui.operations.certificates.revocation_record import publish_lists
+from bevel_tui.operations.certificates.secret_data import patch_secret
+from bevel_tui.operations.certificates.vault import set_vault_entries
 from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.plan.observed.user_states import (
     RevocationRecord,

@@ -12,8 +12,8 @@ from functools import partial
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.kubernetes_objects.restricted_job import read_reports
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.renewal_jobs import change_ledger
+from bevel_tui.operations.certificates.certificate_jobs import change_ledger
+from bevel_tui.operations.certificates.organization_state import OrganizationRenewal
 from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.plan.observed.user_states import RevocationRecord, find_record
 from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, LISTS_KEY, REVOCATIONS, CertificateChange

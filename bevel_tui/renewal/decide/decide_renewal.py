@@ -7,8 +7,6 @@ from dataclasses import dataclass
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.model import Network
-from bevel_tui.operations.renewal.decide.certificate_secrets import CertificateSecret, find_due_secrets
-from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope, list_due_organizations
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.observed_state import apply_to_each
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, find_preparing_container
@@ -17,6 +15,8 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import Step
+from bevel_tui.renewal.decide.certificate_secrets import CertificateSecret, find_due_secrets
+from bevel_tui.renewal.decide.due_certificates import RenewalScope, list_due_organizations
 
 
 @dataclass(frozen=True, slots=True)

@@ -21,9 +21,9 @@ from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import StopSignal
 from bevel_tui.network.stop_rule import list_stoppable_nodes
-from bevel_tui.operations.renewal.enrolment import run_renewal_job
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.secret_data import finish_replacement, write_new_certificates
+from bevel_tui.operations.certificates.enrolment import run_renewal_job
+from bevel_tui.operations.certificates.organization_state import OrganizationRenewal
+from bevel_tui.operations.certificates.secret_data import finish_replacement, write_new_certificates
 from bevel_tui.plan.observed.organization_certificates import REMEDY, read_expiry, renewal_error
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, RenewedNode, compute_fingerprint

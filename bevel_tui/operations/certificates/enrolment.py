@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.renewal_jobs import run_script, sign_with_ca
+from bevel_tui.operations.certificates.certificate_jobs import run_script, sign_with_ca
+from bevel_tui.operations.certificates.organization_state import OrganizationRenewal
 from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
 from bevel_tui.platforms.common.renewal.renewal_records import (

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.operations.renewal.certificate_copies import replace_copies
 from bevel_tui.plan.observed.installed_values import FLUX_NAME
+from bevel_tui.renewal.certificate_copies import replace_copies
 from bevel_tui.sandbox.ledger_certificates import self_signed
 
 

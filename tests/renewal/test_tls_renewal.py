@@ -26,7 +26,7 @@ from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import create_authority
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
-from tests.operations.renewal.network_documents import ethereum
+from tests.renewal.network_documents import ethereum
 
 pytestmark = pytest.mark.sandbox
 DAY = 86400.0

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from bevel_tui.clusters.jobs import JobFailed, name_job, run_job
 from bevel_tui.kubernetes_objects.restricted_job import MARK
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, RenewalSite
+from bevel_tui.operations.certificates.organization_state import OrganizationRenewal, RenewalSite
 from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.renewal import signing_job

@@ -15,7 +15,7 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
-from bevel_tui.operations.renewal.organization_state import read_own_organizations
+from bevel_tui.operations.certificates.organization_state import read_own_organizations
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, read_expiry
 from bevel_tui.plan.observed.user_states import find_users

@@ -14,12 +14,12 @@ from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes.node_control import restart_node
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.operations.renewal import node_replacements
 from bevel_tui.platforms.fabric.renewal.plan_renewal import STATES
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.renewal import node_replacements
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect

@@ -22,7 +22,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.events import RunFinished
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.marks import repeated
-from tests.operations.renewal.network_documents import ONE, TWO, document, ethereum
+from tests.renewal.network_documents import ONE, TWO, document, ethereum
 
 pytestmark = pytest.mark.sandbox
 DAY = 86400.0

@@ -11,7 +11,6 @@ from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations, seen_by
-from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.absence.missing_nodes import (
     describe_pauses,
@@ -23,6 +22,7 @@ from bevel_tui.plan.observed.operators import find_own_names
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.renewal import Renewal
+from bevel_tui.renewal.decide.decide_renewal import RenewalProposal
 from bevel_tui.text.enumerations import join_names
 
 

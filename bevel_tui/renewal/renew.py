@@ -19,25 +19,13 @@ from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import list_stoppable_nodes
-from bevel_tui.operations.renewal import self_signed
-from bevel_tui.operations.renewal.certificate_copies import replace_copies
-from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal, decide_renewal, list_due_renewals
-from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
-from bevel_tui.operations.renewal.enrolment import enrol_identities
-from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
-from bevel_tui.operations.renewal.missing_organizations import (
-    approve_restarts,
-    list_unread,
-    require_all_clusters,
-    require_present_users,
-    select_present,
-)
-from bevel_tui.operations.renewal.node_replacements import replace_due_nodes, replace_pod
-from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, reread_secrets
-from bevel_tui.operations.renewal.renewal_jobs import change_ledger, sign_with_ca
-from bevel_tui.operations.renewal.revocation import record_serials, revoke
-from bevel_tui.operations.renewal.revocation_record import read_record
-from bevel_tui.operations.renewal.secret_data import (
+from bevel_tui.operations.certificates.certificate_jobs import change_ledger, sign_with_ca
+from bevel_tui.operations.certificates.enrolment import enrol_identities
+from bevel_tui.operations.certificates.expiry_alert import update_expiry_alerts
+from bevel_tui.operations.certificates.organization_state import OrganizationRenewal, reread_secrets
+from bevel_tui.operations.certificates.revocation import record_serials, revoke
+from bevel_tui.operations.certificates.revocation_record import read_record
+from bevel_tui.operations.certificates.secret_data import (
     distribute_administrator_certificate,
     finish_replacement,
     patch_secret,
@@ -51,6 +39,18 @@ from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, Certifica
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal
+from bevel_tui.renewal import self_signed
+from bevel_tui.renewal.certificate_copies import replace_copies
+from bevel_tui.renewal.decide.decide_renewal import RenewalProposal, decide_renewal, list_due_renewals
+from bevel_tui.renewal.decide.due_certificates import RenewalScope
+from bevel_tui.renewal.missing_organizations import (
+    approve_restarts,
+    list_unread,
+    require_all_clusters,
+    require_present_users,
+    select_present,
+)
+from bevel_tui.renewal.node_replacements import replace_due_nodes, replace_pod
 from bevel_tui.tasks import gather_all
 
 

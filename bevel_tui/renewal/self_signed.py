@@ -18,15 +18,11 @@ from bevel_tui.clusters.nodes.node_states import list_workloads
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import StopSignal, evaluate_in
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.operations.certificates.certificate_jobs import run_script, sign_certificates
+from bevel_tui.operations.certificates.organization_state import RenewalSite
+from bevel_tui.operations.certificates.secret_data import patch_secret
+from bevel_tui.operations.certificates.vault import replace_in_vault
 from bevel_tui.operations.connections import read_object
-from bevel_tui.operations.renewal.certificate_copies import replace_copies
-from bevel_tui.operations.renewal.decide.certificate_secrets import CertificateSecret
-from bevel_tui.operations.renewal.decide.decide_renewal import RenewalProposal
-from bevel_tui.operations.renewal.node_replacements import replace_pod
-from bevel_tui.operations.renewal.organization_state import RenewalSite
-from bevel_tui.operations.renewal.renewal_jobs import run_script, sign_certificates
-from bevel_tui.operations.renewal.secret_data import patch_secret
-from bevel_tui.operations.renewal.vault import replace_in_vault
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.organization_certificates import read_expiry, renewal_error
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -42,6 +38,10 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
 from bevel_tui.records.objects import Workload
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
+from bevel_tui.renewal.certificate_copies import replace_copies
+from bevel_tui.renewal.decide.certificate_secrets import CertificateSecret
+from bevel_tui.renewal.decide.decide_renewal import RenewalProposal
+from bevel_tui.renewal.node_replacements import replace_pod
 
 #: maximum length of a common name [RFC 5280, ub-common-name]
 _MAX_COMMON_NAME_LENGTH = 64
