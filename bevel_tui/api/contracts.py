@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.stop_pause_retry import Cancellation
+    from bevel_tui.explorer.contracts import ShowRun
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.ledger.contracts import ShowRun
     from bevel_tui.records.contracts import Contract, ContractCall, ContractResult, ContractSource
 
 
@@ -29,7 +29,7 @@ async def deploy_contract(
     all of them.
     """
     from bevel_tui.clusters.options import RunOptions
-    from bevel_tui.operations.ledger import contracts
+    from bevel_tui.explorer import contracts
 
     return await contracts.deploy_contract(network, source, options or RunOptions(), cancel, show)
 
@@ -40,7 +40,7 @@ def add_contract(network: Network, source: ContractSource, preset_folder: Path |
     Use the result for later calls and deployments. Its paths are relative to `preset_folder` if that is given, and
     absolute otherwise. Raises BevelError.
     """
-    from bevel_tui.operations.ledger import contracts
+    from bevel_tui.explorer import contracts
 
     return contracts.add_to_preset(network, source, preset_folder)
 
@@ -50,21 +50,21 @@ async def invoke_contract(network: Network, call: ContractCall, *, kubeconfig: s
 
     Raises BevelError on failure. A contract-refused error explains who rejected the transaction and why.
     """
-    from bevel_tui.operations.ledger import contracts
+    from bevel_tui.explorer import contracts
 
     return await contracts.invoke_contract(network, call, kubeconfig)
 
 
 async def query_contract(network: Network, call: ContractCall, *, kubeconfig: str | None = None) -> ContractResult:
     """Call a contract function without sending a transaction. Raises BevelError."""
-    from bevel_tui.operations.ledger import contracts
+    from bevel_tui.explorer import contracts
 
     return await contracts.query_contract(network, call, kubeconfig)
 
 
 async def list_contracts(network: Network, *, kubeconfig: str | None = None) -> Sequence[Contract]:
     """Return the contracts that this operator can call. Raises BevelError."""
-    from bevel_tui.operations.ledger import contracts
+    from bevel_tui.explorer import contracts
 
     return await contracts.list_contracts(network, kubeconfig)
 

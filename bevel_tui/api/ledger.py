@@ -19,8 +19,8 @@ async def follow_ledger(
     Some ledgers can only be read through short-lived pods, which `pods=False` disables. Close the generator
     (`contextlib.aclosing`) to stop those pods.
     """
+    from bevel_tui.explorer.read_ledger import follow_ledger as follow
     from bevel_tui.operations.deploy.read_running_network import read_running_defaults
-    from bevel_tui.operations.ledger.read_ledger import follow_ledger as follow
 
     network = await read_running_defaults(network, kubeconfig)
     async with aclosing(follow(network, query, kubeconfig, pods=pods)) as entries:
@@ -35,8 +35,8 @@ async def open_ledger_entry(
 
     Raises BevelError.
     """
+    from bevel_tui.explorer.read_ledger import open_entry
     from bevel_tui.operations.deploy.read_running_network import read_running_defaults
-    from bevel_tui.operations.ledger.read_ledger import open_entry
 
     network = await read_running_defaults(network, kubeconfig)
     return await open_entry(network, name, channel, kubeconfig)

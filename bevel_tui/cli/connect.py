@@ -144,9 +144,9 @@ async def write_files(
 
     Raises BevelError.
     """
-    from bevel_tui.operations.export import connection
+    from bevel_tui.explorer import connection_files as connection
+    from bevel_tui.explorer import contracts
     from bevel_tui.operations.export import files as folder
-    from bevel_tui.operations.ledger import contracts
 
     plan = api.plan(network)
     places = () if offline else connection.find_places(network, plan)

@@ -318,7 +318,7 @@ async def _deploy_contract(
 def _print_result(result: ContractResult, given: dict[str, Any], *, only_value: bool = False) -> None:
     from bevel_tui.cli.output import ledger
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.views.ledger_explorer import format_json_value
+    from bevel_tui.explorer.explorer_rows import format_json_value
 
     printer = results(colour=given["color"])
     if given["output"] == "json":

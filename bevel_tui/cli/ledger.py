@@ -143,7 +143,7 @@ async def _print_ledger(network: Network, arguments: LedgerArguments) -> int:
     """Print heights and blocks, continuing until Ctrl+C with --follow, and return the exit code."""
     from bevel_tui.cli.output import ledger
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.views.ledger_explorer import LedgerView
+    from bevel_tui.explorer.explorer_rows import LedgerView
 
     view = LedgerView(arguments.organization, keeps_all=arguments.output == "json" and not arguments.follow)
     printer = results(colour=arguments.color)

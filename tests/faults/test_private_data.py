@@ -11,7 +11,7 @@ from bevel_tui import api
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.network.load import parse
-from bevel_tui.platforms.fabric.ledger.private_blocks import WAIT_VARIABLE
+from bevel_tui.platforms.fabric.queries.private_blocks import WAIT_VARIABLE
 from bevel_tui.sandbox.ledgers.common.log_formats import format_fabric_line
 from bevel_tui.sandbox.ledgers.fabric.blocks import PEER_PORT, running_nodes
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers

@@ -12,7 +12,7 @@ from aiohttp import web
 
 from bevel_tui.network.load import load
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess, PodUnavailable
-from bevel_tui.platforms.corda.ledger_reader import follow
+from bevel_tui.platforms.corda.explorer import follow
 from bevel_tui.platforms.corda.names import NODE_CHARTS, legal_name, releases
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target

@@ -3,7 +3,7 @@
 import json
 
 from bevel_tui import api
-from bevel_tui.platforms.fabric.explorer_files import PROFILE, build_explorer_files
+from bevel_tui.platforms.fabric.explorer.hyperledger_explorer_files import PROFILE, build_explorer_files
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 
 

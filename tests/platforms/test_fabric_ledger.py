@@ -17,11 +17,11 @@ import pytest
 
 from bevel_tui.network.load import load
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess, PodUnavailable
-from bevel_tui.platforms.fabric.ledger import ledger_reader
-from bevel_tui.platforms.fabric.ledger.ledger_blocks import BlockParts, parse_line
-from bevel_tui.platforms.fabric.ledger.ledger_heights import Heights, list_nodes
-from bevel_tui.platforms.fabric.ledger.ledger_reader import group_channels, names_by_msp
-from bevel_tui.platforms.fabric.ledger.ledger_script import find_command, follow_command
+from bevel_tui.platforms.fabric.explorer import ledger_reader
+from bevel_tui.platforms.fabric.explorer.ledger_blocks import BlockParts, parse_line
+from bevel_tui.platforms.fabric.explorer.ledger_heights import Heights, list_nodes
+from bevel_tui.platforms.fabric.explorer.ledger_reader import group_channels, names_by_msp
+from bevel_tui.platforms.fabric.explorer.ledger_script import find_command, follow_command
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target

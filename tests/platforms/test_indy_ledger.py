@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.platforms.indy.ledger_transactions import read_entry, read_size
+from bevel_tui.platforms.indy.explorer.ledger_transactions import read_entry, read_size
 
 
 def answer(kind: str, data: dict[str, Any], **about: Any) -> dict[str, Any]:

@@ -12,7 +12,7 @@ from bevel_tui.plan.observed import stored_positions
 from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.platforms.ethereum import stored_chains
 from bevel_tui.platforms.fabric.crc32c import compute_crc32c
-from bevel_tui.platforms.fabric.ledger.ledger_blocks import hash_header
+from bevel_tui.platforms.fabric.explorer.ledger_blocks import hash_header
 from bevel_tui.platforms.fabric.raft_log import read_log_end
 from bevel_tui.platforms.fabric.stored_chains import find_chains, read_last_block
 from bevel_tui.protobuf import encode

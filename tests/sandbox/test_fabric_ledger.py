@@ -12,8 +12,8 @@ import pytest
 
 from bevel_tui.clusters.cluster_ledger import ClusterLedger
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.explorer.read_ledger import follow_ledger, open_entry
 from bevel_tui.network.load import load
-from bevel_tui.operations.ledger.read_ledger import follow_ledger, open_entry
 from bevel_tui.platforms.fabric.health.transaction import prove
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 

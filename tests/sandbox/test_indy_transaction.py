@@ -9,7 +9,7 @@ import pytest
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.pod_commands import ClusterPods
-from bevel_tui.operations.ledger.read_ledger import follow_ledger, open_entry
+from bevel_tui.explorer.read_ledger import follow_ledger, open_entry
 from bevel_tui.platforms.indy.transaction import prove
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 from cryptography import x509
 
-from bevel_tui.operations.ledger.read_ledger import follow_ledger
+from bevel_tui.explorer.read_ledger import follow_ledger
 from bevel_tui.records.ledger import LedgerQuery, NodeHeight
 from bevel_tui.sandbox.ledger_certificates import create_authority, make_subject, names_of, self_signed
 from bevel_tui.sandbox.ledgers.corda.services import CACHE_SECONDS, Zones, find_root_certificate, key_store

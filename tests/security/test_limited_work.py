@@ -17,7 +17,7 @@ from bevel_tui.clusters.state.bundle_file import parse_bundle
 from bevel_tui.diagnosis import snapshot_file
 from bevel_tui.network import load
 from bevel_tui.network.update_preset import update_text
-from bevel_tui.platforms.ethereum.contracts.artifacts import read_artifact
+from bevel_tui.platforms.ethereum.explorer.contracts.artifacts import read_artifact
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text import bounded_parsers, text_files
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui.explorer import explorer_rows as ledger_explorer
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
-from bevel_tui.views import ledger_explorer
 from tests.sandbox.older_volumes import write_blocks
 from tests.sequences.disasters import lose_first_cluster, restore_first_cluster
 from tests.sequences.operator import PRESET

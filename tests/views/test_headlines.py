@@ -10,13 +10,13 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.finish import finish_finding
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.explorer.explorer_rows import count_arrivals
 from bevel_tui.operations.deploy.install.job_errors import JobErrors
 from bevel_tui.platforms.common.quorums import NodeQuorum, Service
 from bevel_tui.records.ledger import NodeHeight
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.views.finding_groups import describe_cause, state_group_cause
-from bevel_tui.views.ledger_explorer import count_arrivals
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.overview import overview
 from bevel_tui.views.problems import from_finding

@@ -1,7 +1,7 @@
 """What the explorer makes of blocks and heights."""
 
+from bevel_tui.explorer.explorer_rows import Activity, LedgerView, summarize_transaction
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
-from bevel_tui.views.ledger_explorer import Activity, LedgerView, summarize_transaction
 
 NOW = 1_000_000.0
 

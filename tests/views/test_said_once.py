@@ -8,6 +8,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.cli.output import status
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.explorer.explorer_rows import LedgerView
 from bevel_tui.plan import render
 from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
@@ -19,7 +20,6 @@ from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import draw_action_items, list_failed_checks
 from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
-from bevel_tui.views.ledger_explorer import LedgerView
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.overview import overview

@@ -6,12 +6,12 @@ import json
 from dataclasses import asdict
 
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.explorer import explorer_rows as ledger_explorer
+from bevel_tui.explorer.explorer_rows import LedgerView, describe_block, describe_height, describe_result
 from bevel_tui.records.contracts import ContractResult
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
 from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.display.time_formats import time_of_day
-from bevel_tui.views import ledger_explorer
-from bevel_tui.views.ledger_explorer import LedgerView, describe_block, describe_height, describe_result
 
 #: The version of the JSON format. Within a version, fields may be added but are never renamed.
 JSON_VERSION = 1

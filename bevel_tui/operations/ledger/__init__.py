@@ -1,1 +1,1 @@
-"""Read the blocks and transactions of a running ledger, and deploy and call the user's contracts."""
+"""Keep released import paths working. The code is in `explorer`."""

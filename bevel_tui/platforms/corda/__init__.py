@@ -57,7 +57,7 @@ PLATFORM = Platform(
         "planner": "bevel_tui.platforms.corda.planner",
         "certificates": "bevel_tui.platforms.corda.certificates",
         "checks": "bevel_tui.platforms.corda.checks",
-        "ledger_reader": "bevel_tui.platforms.corda.ledger_reader",
+        "ledger_reader": "bevel_tui.platforms.corda.explorer",
         "bevel_yaml": "bevel_tui.platforms.corda.bevel_yaml",
     },
     ports_per_chart={"corda-node": 1},

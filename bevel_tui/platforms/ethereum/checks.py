@@ -186,7 +186,7 @@ def _evaluate_upcheck(where: str, answer: str) -> ResponseResult | None:
 
 
 async def _read_height(node: NodeAccess) -> list[LedgerMetrics]:
-    from bevel_tui.platforms.ethereum.ledger.ledger_requests import request_batch  # only needed after a loss
+    from bevel_tui.platforms.ethereum.rpc_batches import request_batch  # only needed after a loss
 
     (block,) = await request_batch(node, [("eth_getBlockByNumber", ["latest", False])], required=True)
     try:

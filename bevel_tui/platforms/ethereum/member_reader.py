@@ -16,10 +16,10 @@ from typing import Any
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
-from bevel_tui.platforms.ethereum.contracts.node_session import forward_node
-from bevel_tui.platforms.ethereum.ledger.abi import parse_hex
-from bevel_tui.platforms.ethereum.ledger.ledger_requests import request_batch
+from bevel_tui.platforms.ethereum.explorer.abi import parse_hex
+from bevel_tui.platforms.ethereum.explorer.contracts.node_session import forward_node
 from bevel_tui.platforms.ethereum.members import VALIDATORS, derive_address
+from bevel_tui.platforms.ethereum.rpc_batches import request_batch
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.signing import decode_validators

@@ -14,7 +14,7 @@ from bevel_tui.records.network import Network
 
 MODULES = {
     "names": "bevel_tui.platforms.ethereum.names",
-    "connection": "bevel_tui.platforms.ethereum.connection",
+    "connection": "bevel_tui.platforms.ethereum.explorer.connection",
     "members": "bevel_tui.platforms.ethereum.members",
     "hash_reader": "bevel_tui.platforms.ethereum.block_hashes",
     "member_reader": "bevel_tui.platforms.ethereum.member_reader",
@@ -22,8 +22,8 @@ MODULES = {
     "early_starts": "bevel_tui.platforms.ethereum.early_starts",
     "certificates": "bevel_tui.platforms.ethereum.certificates",
     "checks": "bevel_tui.platforms.ethereum.checks",
-    "contracts": "bevel_tui.platforms.ethereum.contracts.commands",
-    "ledger_reader": "bevel_tui.platforms.ethereum.ledger.ledger_reader",
+    "contracts": "bevel_tui.platforms.ethereum.explorer.contracts.commands",
+    "ledger_reader": "bevel_tui.platforms.ethereum.explorer.ledger_reader",
     "stored_chains": "bevel_tui.platforms.ethereum.stored_chains",
     "bevel_yaml": "bevel_tui.platforms.ethereum.bevel_yaml",
 }

@@ -18,7 +18,6 @@ from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition
 from bevel_tui.platforms.fabric.configuration.channel_settings import decode_config
 from bevel_tui.platforms.fabric.configuration.definition_settings import list_definition_settings
 from bevel_tui.platforms.fabric.configuration.preset_differences import list_owners
-from bevel_tui.platforms.fabric.contracts.gateway import PeerGateway, open_gateway, query_definitions
 from bevel_tui.platforms.fabric.definitions.ledger_messages import (
     LedgerDefinition,
     read_channel_policy,
@@ -28,6 +27,7 @@ from bevel_tui.platforms.fabric.gateway_messages import EVALUATE, ChaincodePropo
 from bevel_tui.platforms.fabric.members import hash_public_key
 from bevel_tui.platforms.fabric.msp import CHANNEL_PARTS, Msp
 from bevel_tui.platforms.fabric.names import chaincodes, channels, fabric_roles, has_system_channel, list_partners
+from bevel_tui.platforms.fabric.queries.peer_gateway import PeerGateway, open_gateway, query_definitions
 from bevel_tui.protobuf import read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError
 from bevel_tui.records.errors import BevelError

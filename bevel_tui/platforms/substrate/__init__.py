@@ -63,7 +63,7 @@ PLATFORM = Platform(
         "change_rules": "bevel_tui.platforms.substrate.change_rules",
         "planner": "bevel_tui.platforms.substrate.planner",
         "checks": "bevel_tui.platforms.substrate.checks",
-        "ledger_reader": "bevel_tui.platforms.substrate.ledger_reader",
+        "ledger_reader": "bevel_tui.platforms.substrate.explorer.ledger_reader",
         "bevel_yaml": "bevel_tui.platforms.substrate.bevel_yaml",
     },
     ports_per_chart={"substrate-node": 1, "dscp-ipfs-node": 1},

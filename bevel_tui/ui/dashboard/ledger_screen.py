@@ -17,6 +17,14 @@ from textual.widgets import DataTable, Sparkline, Static
 
 from bevel_tui.api import contracts
 from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
+from bevel_tui.explorer import explorer_rows as ledger_explorer
+from bevel_tui.explorer.explorer_rows import (
+    LedgerView,
+    describe_height,
+    describe_row,
+    list_details,
+    summarize_transaction,
+)
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction
@@ -34,14 +42,6 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, notify_errors, require, show_dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
-from bevel_tui.views import ledger_explorer
-from bevel_tui.views.ledger_explorer import (
-    LedgerView,
-    describe_height,
-    describe_row,
-    list_details,
-    summarize_transaction,
-)
 
 #: The number of blocks to load initially, and the maximum number of rows to list
 _INITIAL_BLOCKS = 100

@@ -9,6 +9,7 @@ import shlex
 from collections.abc import Iterable, Sequence
 
 from bevel_tui.api import contracts
+from bevel_tui.explorer import explorer_rows as ledger_explorer
 from bevel_tui.network.model import Network
 from bevel_tui.records.contracts import Contract, ContractCall, ContractResult
 from bevel_tui.records.errors import BevelError
@@ -20,7 +21,6 @@ from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.widgets.dialog import DialogQuestion, QuestionDialog, show_dialog, show_error
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views import ledger_explorer
 
 
 class TransactionPanel(Lines):

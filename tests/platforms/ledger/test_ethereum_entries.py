@@ -9,13 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
+from bevel_tui.platforms.ethereum.explorer.ledger_entries import (
     parse_block,
     parse_transaction,
     recover_clique_signer,
     recover_istanbul_signer,
 )
-from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
+from bevel_tui.platforms.ethereum.explorer.ledger_methods import KnownContracts
 from bevel_tui.sandbox.ledgers.ethereum.programs import extra_data, new_key
 from bevel_tui.sandbox.ledgers.ethereum.transactions import describe_header, seal_with_istanbul
 

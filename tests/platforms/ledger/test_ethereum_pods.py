@@ -10,8 +10,8 @@ from aiohttp import web
 
 from bevel_tui.network.load import load
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
-from bevel_tui.platforms.common.ledger_pods import make_height
-from bevel_tui.platforms.ethereum.ledger.ledger_pod_reader import follow_in_pods
+from bevel_tui.platforms.common.explorer.ledger_pods import make_height
+from bevel_tui.platforms.ethereum.explorer.ledger_pod_reader import follow_in_pods
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from tests.platforms.ledger.pod_shell import BLOCK, Shell
 

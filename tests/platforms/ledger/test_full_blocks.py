@@ -14,7 +14,8 @@ from aiohttp import web
 
 from bevel_tui.network.load import load
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
-from bevel_tui.platforms.ethereum.ledger import ledger_reader, ledger_requests
+from bevel_tui.platforms.ethereum import rpc_batches as ledger_requests
+from bevel_tui.platforms.ethereum.explorer import ledger_reader
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight

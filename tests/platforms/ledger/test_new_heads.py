@@ -6,7 +6,7 @@ from contextlib import aclosing
 import pytest
 from aiohttp import web
 
-from bevel_tui.platforms.ethereum.ledger.ledger_reader import _receive_heads
+from bevel_tui.platforms.ethereum.explorer.ledger_reader import _receive_heads
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 

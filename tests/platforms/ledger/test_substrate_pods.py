@@ -8,8 +8,8 @@ from aiohttp import web
 
 from bevel_tui.network.load import load
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
-from bevel_tui.platforms.substrate import ledger_reader
-from bevel_tui.platforms.substrate.ledger_reader import parse_extrinsic
+from bevel_tui.platforms.substrate.explorer import ledger_reader
+from bevel_tui.platforms.substrate.explorer.ledger_reader import parse_extrinsic
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from tests.platforms.ledger.pod_shell import Shell
 

@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 from bevel_tui.platforms.besu.chain_rules import CONFIRMED_KEY
 from bevel_tui.platforms.besu.founding import ADDRESS_VARIABLE
 from bevel_tui.platforms.ethereum.expected.expected_objects import ADD_PEER_FUNCTION
-from bevel_tui.platforms.ethereum.ledger import ledger_script
+from bevel_tui.platforms.ethereum.explorer import ledger_script
 from bevel_tui.sandbox.ledgers.besu import membership, release_refusals
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token

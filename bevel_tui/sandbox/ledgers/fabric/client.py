@@ -8,8 +8,8 @@ import time
 from collections.abc import Sequence
 
 from bevel_tui.platforms.fabric import gateway_messages
+from bevel_tui.platforms.fabric.explorer.ledger_blocks import VALIDATION_CODES
 from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal, Signer
-from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
 from bevel_tui.protobuf import read_bytes
 from bevel_tui.reachability.protocols.grpc_call import GrpcError
 from bevel_tui.sandbox.ledgers.common.sample_client import WriteOutcome, keep_writing, list_reachable_nodes

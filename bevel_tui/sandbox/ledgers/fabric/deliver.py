@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from bevel_tui.platforms.fabric.ledger.private_blocks import DELIVER_WITH_PRIVATE_DATA
+from bevel_tui.platforms.fabric.queries.private_blocks import DELIVER_WITH_PRIVATE_DATA
 from bevel_tui.protobuf import encode, read_number, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.sandbox.ledgers.fabric import blocks, private_data, replication

@@ -1,4 +1,4 @@
-"""Simulates the pod that prints channel blocks (`platforms.fabric.ledger.ledger_script`)."""
+"""Simulates the pod that prints channel blocks (`platforms.fabric.explorer.ledger_script`)."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import contextlib
 import json
 from typing import Any, NamedTuple
 
-from bevel_tui.platforms.fabric.ledger.ledger_script import PEER_FAILURES, SEARCHED
+from bevel_tui.platforms.fabric.explorer.ledger_script import PEER_FAILURES, SEARCHED
 from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.ledgers.fabric.metrics import render_metrics_page

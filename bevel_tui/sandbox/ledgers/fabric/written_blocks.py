@@ -1,4 +1,4 @@
-"""Builds the blocks of simulated channels in the format that `platforms.fabric.ledger.ledger_script` prints."""
+"""Builds the blocks of simulated channels in the format that `platforms.fabric.explorer.ledger_script` prints."""
 
 from __future__ import annotations
 

@@ -10,7 +10,7 @@ import json
 import re
 
 from bevel_tui.platforms.ethereum.expected.expected_objects import ADD_PEER_FUNCTION, QUORUM_KEYS
-from bevel_tui.platforms.ethereum.ledger import ledger_script
+from bevel_tui.platforms.ethereum.explorer import ledger_script
 from bevel_tui.platforms.quorum.expected_objects import KEPT
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token

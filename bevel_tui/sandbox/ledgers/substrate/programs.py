@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from bevel_tui.platforms.common import base58
 from bevel_tui.platforms.substrate.expected_objects import GENESIS_FOLDER, KEYS_FOLDER, SUDO_KEY, SUDO_SECRET
-from bevel_tui.platforms.substrate.ledger_script import ROLE
+from bevel_tui.platforms.substrate.explorer.ledger_script import ROLE
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.common import jobs

@@ -1,0 +1,1 @@
+"""Ask peers and orderers for block hashes, private data, definitions and members."""

@@ -1,0 +1,43 @@
+"""Read block header hashes from a peer's or orderer's Deliver service. See `HashReader`.
+
+Only headers are comparable, because peers rewrite each block's metadata. A query through the Gateway service would not
+do, since another peer may respond to it. The request is signed with the node's own identity, which may read its
+channels [fabric-protos: orderer/ab.proto, peer/events.proto].
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from bevel_tui.platforms.common.node_questions import QuestionSession
+from bevel_tui.platforms.fabric.deliver_messages import DELIVER, make_seek_request
+from bevel_tui.platforms.fabric.explorer.ledger_blocks import hash_header
+from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
+from bevel_tui.protobuf import read_bytes, read_number
+from bevel_tui.records.network import Network
+from bevel_tui.tasks import gather_or_stop
+
+PORTS: Mapping[str, int] = {"peer": 7051, "orderer": 7050}
+
+
+def count_unconfirmed(network: Network) -> int:
+    """Return 0, because every block is final."""
+    return 0
+
+
+async def read_height(session: QuestionSession) -> int | None:
+    """Return None, because the heights are in the nodes' metrics."""
+    return None
+
+
+async def read_hashes(session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> dict[tuple[str, int], str]:
+    """Return the hashes of the blocks that the node delivers."""
+    signer, connection = await gather_or_stop(read_signer(session, session.node.release), connect_node(session))
+    requests = [make_seek_request(channel, number, signer, session.read_time()) for channel, number in blocks]
+    responses = await connection.call_all(DELIVER[session.node.role], requests, session.seconds)
+    hashes = {}
+    for (channel, number), response in zip(blocks, responses, strict=True):
+        header = read_bytes(response, 2, 1) if isinstance(response, bytes) else b""
+        if header and read_number(header, 1) == number:
+            hashes[channel, number] = hash_header(number, read_bytes(header, 2), read_bytes(header, 3))
+    return hashes

@@ -1,0 +1,1 @@
+"""Read an Indy pool's transactions, and write the files with which applications connect."""

@@ -1,0 +1,1 @@
+"""Read a Substrate chain's blocks."""

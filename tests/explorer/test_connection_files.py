@@ -1,0 +1,146 @@
+"""Connection material: profiles that name what the plan opens, with public certificates only."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import json
+from typing import Any
+
+import pytest
+import yaml
+
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.public_material import Place, read
+from bevel_tui.explorer.connection_files import find_places, render_files
+from bevel_tui.network.load import load
+from bevel_tui.plan.build import build
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.steps import ObjectRef
+
+PEM = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n"
+KEY = "-----BEGIN EC PRIVATE KEY-----\nMHcC\n-----END EC PRIVATE KEY-----\n"
+
+
+class Cluster:
+    """As much of a cluster as is read."""
+
+    def __init__(self, objects: dict[ObjectRef, dict[str, Any]]) -> None:
+        self.objects = objects
+        self.context = "c"
+        self.closed = False
+
+    async def get(self, ref: ObjectRef) -> dict[str, Any] | None:
+        if ref.name == "forbidden":
+            raise ApiError(403, "Forbidden", "no")
+        return self.objects.get(ref)
+
+    async def close(self) -> None:
+        self.closed = True
+
+
+def secret(text: str) -> dict[str, Any]:
+    return {"data": {"cacrt": base64.b64encode(text.encode()).decode()}}
+
+
+def test_profiles_name_every_node_and_carry_certificates() -> None:
+    network = load("fabric-two-clusters")
+    plan = build(network)
+    places = find_places(network, plan)
+    made = render_files(network, plan, dict.fromkeys(places, PEM))
+    names = {"carrier.json", "carrier.yaml", "supplychain.json", "supplychain.yaml"}
+    assert set(made) == names | {name.replace(".", ".in-cluster.") for name in names}
+    profile = json.loads(made["carrier.json"])
+    assert yaml.safe_load(made["carrier.yaml"]) == profile
+    own = profile["organizations"]["carrier"]
+    assert own["mspid"] == "carrierMSP"
+    assert set(own["peers"]) == set(profile["peers"]) == {"peer0.carrier-net.west.example.test"}
+    assert set(own["certificateAuthorities"]) == set(profile["certificateAuthorities"])
+    assert [ca["caName"] for ca in profile["certificateAuthorities"].values()] == ["carrier-ca.carrier-net"]
+    assert len(profile["orderers"]) == 3
+    channel = profile["channels"]["allchannel"]
+    assert set(channel["orderers"]) == set(profile["orderers"])
+    assert set(channel["peers"]) == set(profile["peers"])
+    hosts = {f"{e.host}:{e.port}" for e in plan.endpoints}
+    for node in (*profile["orderers"].values(), *profile["peers"].values()):
+        assert node["url"].removeprefix("grpcs://") in hosts
+        assert node["tlsCACerts"]["pem"] == PEM
+    assert [ca["tlsCACerts"]["pem"] for ca in profile["certificateAuthorities"].values()] == [[PEM]]
+
+
+def test_profile_for_pods_uses_the_services_of_its_own_cluster() -> None:
+    network = load("fabric-two-clusters")
+    profile = json.loads(render_files(network, build(network), {})["carrier.in-cluster.json"])
+    (peer,) = profile["peers"].values()
+    assert peer["url"] == "grpcs://peer0.carrier-net:7051"
+    assert peer["grpcOptions"]["hostnameOverride"] == "peer0.carrier-net.west.example.test"
+    assert "grpcs://orderer1.supplychain-net.east.example.test:443" in [o["url"] for o in profile["orderers"].values()]
+
+
+def test_without_certificates_addresses_are_there() -> None:
+    network = load("fabric-one-cluster")
+    profile = json.loads(render_files(network, build(network), {})["supplychain.json"])
+    assert all("tlsCACerts" not in peer for peer in profile["peers"].values())
+    assert profile["peers"]
+
+
+@pytest.mark.parametrize(("preset", "chain"), [("besu-two-clusters", 1337), ("quorum-two-clusters", 1337)])
+def test_ethereum(preset: str, chain: int) -> None:
+    network = load(preset)
+    found = json.loads(render_files(network, build(network), {})["ethereum.json"])
+    assert found["chainId"] == chain
+    assert len(found["nodes"]) == 6
+    assert all(node["rpc"].startswith("http://") and node["ws"].startswith("ws://") for node in found["nodes"])
+
+
+def test_indy_genesis() -> None:
+    network = load("indy-two-clusters")
+    places = find_places(network, build(network))
+    made = render_files(network, build(network), {place: f"<{place.key}>" for place in places})
+    assert made["pool_transactions_genesis"] == "<pool_transactions_genesis>"
+    assert "domain_transactions_genesis" in made
+
+
+@pytest.mark.parametrize("preset", ["corda-two-clusters", "substrate-two-clusters", "corda-enterprise-one-cluster"])
+def test_others(preset: str) -> None:
+    network = load(preset)
+    plan = build(network)
+    assert len(json.loads(render_files(network, plan, {})["endpoints.json"])["endpoints"]) == len(plan.endpoints)
+
+
+def test_private_keys_are_never_read_out() -> None:
+    """What is there is read, what is not or must not be is told; connections are closed; other clusters may be down."""
+    network = load("fabric-two-clusters")
+    there, gone, hidden, key = (ObjectRef("v1", "Secret", name, "ns") for name in ("there", "gone", "forbidden", "key"))
+    east = Cluster({there: secret(PEM), key: secret(KEY)})
+
+    async def opened(context: str, kubeconfig: str | None) -> Any:
+        if context == network.cluster("west").context:
+            from bevel_tui.records.errors import Code
+
+            raise BevelError(Code.CLUSTER_UNREACHABLE, "west is down")
+        return east
+
+    places = [Place("east", ref, "cacrt") for ref in (there, gone, hidden, key)] + [Place("west", there, "cacrt")]
+    found = asyncio.run(read(network, places, open_cluster=opened))
+    assert found.texts == {Place("east", there, "cacrt"): PEM}
+    assert east.closed
+    told = "\n".join(found.missing)
+    for word in (
+        "ns/gone in cluster east does not exist yet",
+        "Forbidden",
+        "looks like a PEM private key",
+        "west is down",
+    ):
+        assert word in told
+    assert "MHcC" not in told
+
+
+def test_ca_address_without_a_gateway_matches_its_certificate() -> None:
+    network = load("fabric-two-two")
+    assert network.gateway.type == "none"
+    profile = json.loads(render_files(network, build(network), {})[f"{network.organizations[1].name}.json"])
+    for authority in profile["certificateAuthorities"].values():
+        space = authority["caName"].partition(".")[2]
+        # the chart makes the certificate for this name [fabric-ca-server: serverURL]
+        assert authority["url"] == f"https://ca.{space}:7054"
