@@ -25,10 +25,10 @@ import looptime
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.interop.export.releases import ExportPlan
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.execute_plan import BEGUN, list_needs_and_milestones
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
-from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.steps import CheckStep, ReleaseStep, Step, StepNeed
 from bevel_tui.sandbox.process import start

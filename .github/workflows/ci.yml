@@ -81,7 +81,7 @@ jobs:
       - run: |
           python3 -m venv .venv
           .venv/bin/pip install --quiet --constraint constraints.txt --editable '.[test]'
-          python3 -m tests.operations.export.helmfile.binary
+          python3 -m tests.interop.export.helmfile.binary
       # A test compares these charts with the digests in the same file.
       - name: Download Bevel's charts
         run: |

@@ -72,7 +72,7 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.public_material import Place
     from bevel_tui.clusters.stop_pause_retry import Cancellation
-    from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
+    from bevel_tui.platforms.common.interop.network_yaml import Options
     from bevel_tui.records.contracts import ContractCall, ContractSource
     from bevel_tui.records.fields import SecretRef
 
@@ -81,7 +81,7 @@ _TYPES = {
     "Cancellation": "bevel_tui.clusters.stop_pause_retry",
     "ContractCall": "bevel_tui.records.contracts",
     "ContractSource": "bevel_tui.records.contracts",
-    "Options": "bevel_tui.platforms.common.network_yaml.bevel_yaml",
+    "Options": "bevel_tui.platforms.common.interop.network_yaml",
     "Place": "bevel_tui.clusters.public_material",
     "RunOptions": "bevel_tui.clusters.options",
     "SecretRef": "bevel_tui.records.fields",

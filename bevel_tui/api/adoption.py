@@ -10,8 +10,8 @@ from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.kube.contexts import ShadowedContext
-    from bevel_tui.operations.adopt.read_releases import ContextSource
-    from bevel_tui.operations.adopt.releases_to_networks import Adopted, RunningNetwork
+    from bevel_tui.interop.adoption.read_releases import ContextSource
+    from bevel_tui.interop.adoption.releases_to_networks import Adopted, RunningNetwork
     from bevel_tui.records.survey import SurveyRow
 
 
@@ -31,8 +31,8 @@ async def adopt(
     Raises BevelError: context-unknown, kubeconfig-unreadable, cluster-unreachable, access-denied, or usage if the
     search finds no network or more than one.
     """
-    from bevel_tui.operations.adopt.read_releases import read_clusters
-    from bevel_tui.operations.adopt.releases_to_networks import describe
+    from bevel_tui.interop.adoption.read_releases import read_clusters
+    from bevel_tui.interop.adoption.releases_to_networks import describe
 
     contexts, sources = (contexts, {}) if contexts else await _find_usable_contexts(kubeconfig)
     return describe(await read_clusters(contexts, namespaces, kubeconfig, sources=sources), name)
@@ -49,8 +49,8 @@ async def running_networks(
     Raises BevelError: context-unknown, kubeconfig-unreadable, cluster-unreachable, access-denied, or usage if there is
     no such network.
     """
-    from bevel_tui.operations.adopt import releases_to_networks
-    from bevel_tui.operations.adopt.read_releases import read_clusters
+    from bevel_tui.interop.adoption import releases_to_networks
+    from bevel_tui.interop.adoption.read_releases import read_clusters
 
     contexts, sources = (contexts, {}) if contexts else await _find_usable_contexts(kubeconfig)
     return releases_to_networks.running_networks(await read_clusters(contexts, namespaces, kubeconfig, sources=sources))
@@ -79,7 +79,7 @@ async def _find_hidden_clusters(
     cluster to its own file and context.
     """
     from bevel_tui.clusters.kube.contexts import read
-    from bevel_tui.operations.adopt.read_releases import ContextSource
+    from bevel_tui.interop.adoption.read_releases import ContextSource
     from bevel_tui.tasks import gather_or_stop
 
     async def last_row(context: ShadowedContext) -> SurveyRow:

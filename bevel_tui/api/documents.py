@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING
 from bevel_tui.locations import expand_home
 
 if TYPE_CHECKING:
-    from bevel_tui.network.bevel_yaml.read import Imported
-    from bevel_tui.network.bevel_yaml.write import Exported
+    from bevel_tui.interop.network_yaml.read import Imported
+    from bevel_tui.interop.network_yaml.write import Exported
     from bevel_tui.network.model import Network
     from bevel_tui.plan.footprint import Footprint
     from bevel_tui.plan.graph import Plan
-    from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options as ImportOptions
+    from bevel_tui.platforms.common.interop.network_yaml import Options as ImportOptions
     from bevel_tui.records.events import EndpointSummary
     from bevel_tui.records.fields import SecretRef
 
@@ -67,10 +67,10 @@ def import_network_yaml(path: Path, options: ImportOptions | None = None) -> Imp
     """
     from dataclasses import replace
 
-    from bevel_tui.network.bevel_yaml.new_network import use_current_defaults
-    from bevel_tui.network.bevel_yaml.read import read_network_yaml
+    from bevel_tui.interop.network_yaml.new_network import use_current_defaults
+    from bevel_tui.interop.network_yaml.read import read_network_yaml
     from bevel_tui.network.load import read_text
-    from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
+    from bevel_tui.platforms.common.interop.network_yaml import Options
     from bevel_tui.records.errors import BevelError
 
     def read_file(name: str) -> str | None:
@@ -94,7 +94,7 @@ def export_network_yaml(network: Network) -> Exported:
 
     The settings are identified by their paths in the preset. Does no I/O.
     """
-    from bevel_tui.network.bevel_yaml.write import write_network_yaml
+    from bevel_tui.interop.network_yaml.write import write_network_yaml
 
     return write_network_yaml(network)
 

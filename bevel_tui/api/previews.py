@@ -97,8 +97,8 @@ async def compare_export(network: Network) -> list[str]:
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.require_members import require_members
+    from bevel_tui.interop.export.export_rules import list_differing_releases
     from bevel_tui.operations.deploy.propose import propose
-    from bevel_tui.plan.decide.export_rules import list_differing_releases
 
     async with propose(network, RunOptions(), "read") as (proposal, clusters):
         await require_members(network, clusters)

@@ -15,7 +15,7 @@ from bevel_tui.cli.common.output_file import require_new_file, write_preset
 from bevel_tui.cli.output.text_stream import print_text
 
 if TYPE_CHECKING:
-    from bevel_tui.operations.adopt.releases_to_networks import Adopted
+    from bevel_tui.interop.adoption.releases_to_networks import Adopted
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -63,7 +63,7 @@ def command(
 
 def write_adopted_preset(found: Adopted, output: Path | None, kubeconfig: str | None) -> None:
     """Write the preset to a file or stdout, and the adoption report to stderr. Raises BevelError(USAGE)."""
-    from bevel_tui.operations.adopt.preset_text import preset_text
+    from bevel_tui.interop.adoption.preset_text import preset_text
 
     write_preset(preset_text(found), output)
     for line in report_adoption(found, output, kubeconfig):
@@ -72,7 +72,7 @@ def write_adopted_preset(found: Adopted, output: Path | None, kubeconfig: str | 
 
 def report_adoption(found: Adopted, output: Path | None, kubeconfig: str | None) -> Iterator[str]:
     """Yield the lines of a report on what was found, which settings are unknown, and what to do next."""
-    from bevel_tui.operations.adopt.preset_text import describe_managers
+    from bevel_tui.interop.adoption.preset_text import describe_managers
     from bevel_tui.platforms.registry import platform
     from bevel_tui.text.shell import quoted
 

@@ -144,14 +144,13 @@ async def write_files(
 
     Raises BevelError.
     """
-    from bevel_tui.explorer import connection_files as connection
-    from bevel_tui.explorer import contracts
-    from bevel_tui.operations.export import files as folder
+    from bevel_tui.explorer import connection_files, contracts
+    from bevel_tui.interop.export import files as folder
 
     plan = api.plan(network)
-    places = () if offline else connection.find_places(network, plan)
+    places = () if offline else connection_files.find_places(network, plan)
     published_texts = await api.published(network, places, kubeconfig)
-    files = connection.render_files(network, plan, published_texts.texts)
+    files = connection_files.render_files(network, plan, published_texts.texts)
     missing = list(published_texts.missing)
     for name in msps:
         files |= await contracts.read_identity_files(network, _parse_identity(name), kubeconfig)

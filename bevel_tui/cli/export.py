@@ -17,8 +17,8 @@ from bevel_tui.text import address_names
 from bevel_tui.text.enumerations import join_names
 
 if TYPE_CHECKING:
+    from bevel_tui.interop.export.files import ExportTarget
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.export.files import ExportTarget
 
 ENGINES = ("flux", "argocd", "helmfile")
 ALERT_RULES = "alert-rules"
@@ -83,7 +83,7 @@ def command(
     if form == "network-yaml":
         write_network_yaml(network, output, force=force)
         return
-    from bevel_tui.operations.export import files
+    from bevel_tui.interop.export import files
 
     _refuse_adopted_organizations(network)
     _refuse_source_folders(network)
@@ -203,9 +203,9 @@ def _require_domains(network: Network) -> None:
 
 def write_alert_rules(network: Network, output: Path, *, force: bool) -> None:
     """Write one alert rule file for each cluster."""
-    from bevel_tui.operations.export.files import write_export
-    from bevel_tui.operations.export.prometheus_files import render_rule_files
-    from bevel_tui.operations.export.releases import ExportPlan
+    from bevel_tui.interop.export.files import write_export
+    from bevel_tui.interop.export.prometheus_files import render_rule_files
+    from bevel_tui.interop.export.releases import ExportPlan
 
     rules = render_rule_files(ExportPlan(network, api.plan(network)))
     write_export(output, rules, {}, force=force)
@@ -218,8 +218,8 @@ def write_engine_folder(
     network: Network, output: Path, target: ExportTarget, sources: api.RunOptions, *, force: bool
 ) -> None:
     """Write a folder for a GitOps engine, including the charts."""
-    from bevel_tui.operations.export import files
-    from bevel_tui.operations.export.releases import ExportPlan, release_folder
+    from bevel_tui.interop.export import files
+    from bevel_tui.interop.export.releases import ExportPlan, release_folder
 
     plan = api.plan(network)
     trees = asyncio.run(api.private_charts(network, sources, progress=lambda text: print_text(text, err=True)))

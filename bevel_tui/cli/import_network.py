@@ -17,9 +17,9 @@ from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
-    from bevel_tui.network.bevel_yaml.contexts_and_namespaces import ImportedLocations
-    from bevel_tui.network.bevel_yaml.read import Imported
-    from bevel_tui.operations.adopt.releases_to_networks import Adopted, RunningNetwork
+    from bevel_tui.interop.adoption.releases_to_networks import Adopted, RunningNetwork
+    from bevel_tui.interop.network_yaml.contexts_and_namespaces import ImportedLocations
+    from bevel_tui.interop.network_yaml.read import Imported
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -71,7 +71,7 @@ def describe_running(
 ) -> None:
     """Write a preset for the running network that a network.yaml refers to (`--existing`). Raises BevelError."""
     from bevel_tui.cli.adopt import write_adopted_preset
-    from bevel_tui.network.bevel_yaml.contexts_and_namespaces import read_locations
+    from bevel_tui.interop.network_yaml.contexts_and_namespaces import read_locations
     from bevel_tui.network.load import read_text
 
     require_new_file(output, force=force)
@@ -103,7 +103,7 @@ async def _describe_network(file_places: ImportedLocations, name: str | None, ku
 
 
 def _choose_network(running_networks: tuple[RunningNetwork, ...], file_places: ImportedLocations) -> RunningNetwork:
-    from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError, SeveralNetworksError
+    from bevel_tui.interop.adoption.releases_to_networks import NoNetworkError, SeveralNetworksError
     from bevel_tui.platforms.registry import platform
 
     namespaces = set(file_places.namespaces.values())
@@ -140,10 +140,10 @@ def import_file(
     verbose: bool,
 ) -> None:
     """Convert a network.yaml to a preset, and print the import notes. Raises BevelError."""
-    from bevel_tui.network.bevel_yaml.new_network import require_loadable
-    from bevel_tui.network.bevel_yaml.read import format_header
+    from bevel_tui.interop.network_yaml.new_network import require_loadable
+    from bevel_tui.interop.network_yaml.read import format_header
     from bevel_tui.network.save import dump
-    from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
+    from bevel_tui.platforms.common.interop.network_yaml import Options
 
     require_new_file(output, force=force)
     contexts_by_organization = dict(_split_pair(text) for text in contexts)
@@ -176,7 +176,7 @@ def _split_pair(text: str) -> tuple[str, str]:
 
 
 def _report_import(imported: Imported, output: Path | None, *, verbose: bool) -> list[str]:
-    from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import HEADINGS
+    from bevel_tui.platforms.common.interop.import_notes import HEADINGS
 
     lines = []
     for kind, heading in HEADINGS.items():

@@ -8,8 +8,8 @@ import pytest
 from click.testing import CliRunner
 
 from bevel_tui.cli import cli
+from bevel_tui.interop.network_yaml.read import canonical
 from bevel_tui.network import load
-from bevel_tui.network.bevel_yaml.read import canonical
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.records.errors import BevelError, Code
 

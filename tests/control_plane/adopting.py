@@ -22,7 +22,7 @@ from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.start import StartScreen
 from tests.control_plane.customer import Customer, facts
 from tests.control_plane.planes import Plane
-from tests.operations.adopt.operating import Operator
+from tests.interop.adoption.operating import Operator
 
 
 @dataclass(frozen=True, kw_only=True)

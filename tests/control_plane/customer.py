@@ -18,7 +18,7 @@ from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.control_plane.planes import Plane, write_kubeconfig
-from tests.operations.adopt.installing import Person
+from tests.interop.adoption.installing import Person
 
 #: kind, namespace, name, and what must not change of it
 Facts = dict[tuple[str, str, str], Any]

@@ -1,6 +1,6 @@
 """A Fabric 2.2 network that `helm install` made on one real control plane, adopted: nothing but the inventory is written.
 
-test_adopt_in_two_clusters.py adopts a network of each platform, and tests/operations/adopt one without Vault on simulated clusters.
+test_adopt_in_two_clusters.py adopts a network of each platform, and tests/interop/adoption one without Vault on simulated clusters.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from tests.control_plane.adopting import Expected, adopt
 from tests.control_plane.customer import customer
 from tests.control_plane.planes import Plane
 from tests.control_plane.playing import Player
-from tests.operations.adopt.fabric import Readme
+from tests.interop.adoption.fabric import Readme
 
 
 @pytest.mark.repeated

@@ -13,8 +13,8 @@ from tests.control_plane.customer import Customer, customer
 from tests.control_plane.planes import Plane
 from tests.control_plane.playing import Player
 from tests.control_plane.vault_server import TOKEN, VaultServer, vault_server
-from tests.operations.adopt import besu, corda, corda_enterprise, indy, quorum
-from tests.operations.adopt.fabric import Readme
+from tests.interop.adoption import besu, corda, corda_enterprise, indy, quorum
+from tests.interop.adoption.fabric import Readme
 from tests.vault_program import VAULT
 
 pytestmark = pytest.mark.repeated

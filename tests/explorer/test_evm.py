@@ -10,7 +10,7 @@ import sys
 
 import pytest
 
-from bevel_tui.operations.export.files import write_export
+from bevel_tui.interop.export.files import write_export
 from bevel_tui.platforms.ethereum.explorer import connection, ledger_reader
 from bevel_tui.platforms.ethereum.explorer.contracts import commands
 from bevel_tui.records.contracts import ClientIdentity, ContractEvent

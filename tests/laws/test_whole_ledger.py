@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 
+from bevel_tui.interop.export.export_rules import list_differing_releases
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.stop_rule import find_shortfall_after_removal
@@ -16,7 +17,6 @@ from bevel_tui.operations.deploy.run.network_records import find_outdated_record
 from bevel_tui.operations.watch.decide_repair import RevisionObjects, decide_repair
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.consent import describe_shown, require_consent
-from bevel_tui.plan.decide.export_rules import list_differing_releases
 from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.plan.observed.observed_state import (

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui.interop.network_yaml.read import read_network_yaml
 from bevel_tui.network import foreign_files, load
-from bevel_tui.network.bevel_yaml.read import read_network_yaml
 from bevel_tui.records.errors import BevelError, Code
 
 FORMATS = tomllib.loads(Path(foreign_files.__file__).with_suffix(".toml").read_text("utf-8"))

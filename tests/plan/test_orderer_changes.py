@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from bevel_tui.interop.export.export_rules import list_differing_releases
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide.export_rules import list_differing_releases
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef
 from tests.laws.world import World

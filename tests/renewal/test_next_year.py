@@ -1,6 +1,6 @@
 """One command brings a network whose certificates end tomorrow to next year.
 
-Two more networks are renewed elsewhere: GoQuorum with Vault in tests/operations/adopt/test_quorum.py, and Corda Enterprise without
+Two more networks are renewed elsewhere: GoQuorum with Vault in tests/interop/adoption/test_quorum.py, and Corda Enterprise without
 Vault in tests/sequences.
 """
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.explorer import explorer_rows as ledger_explorer
+from bevel_tui.explorer import explorer_rows
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.sandbox.older_volumes import write_blocks
 from tests.sequences.disasters import lose_first_cluster, restore_first_cluster
@@ -71,6 +71,6 @@ async def list_blocks_of_the_survivor(operator):
 @REPEATED
 @pytest.mark.skipif(shutil.which("jq") is None, reason="needs jq")
 def test_surviving_peer_lists_its_blocks_before_and_after_the_restore(monkeypatch):
-    monkeypatch.setattr(ledger_explorer, "KEPT", 2)
+    monkeypatch.setattr(explorer_rows, "KEPT", 2)
     with make_scratch_folder() as folder, open_workplace(Setup("fabric", 2, has_spare=True), folder) as workplace:
         workplace.runner.run(list_blocks_of_the_survivor(workplace.operator))

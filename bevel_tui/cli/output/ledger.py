@@ -6,7 +6,7 @@ import json
 from dataclasses import asdict
 
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.explorer import explorer_rows as ledger_explorer
+from bevel_tui.explorer import explorer_rows
 from bevel_tui.explorer.explorer_rows import LedgerView, describe_block, describe_height, describe_result
 from bevel_tui.records.contracts import ContractResult
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
@@ -79,7 +79,7 @@ def write_problem(printer: TextStream, height: NodeHeight) -> None:
 
 def write_entry(printer: TextStream, entry: LedgerBlock | LedgerTransaction) -> None:
     """Write the details of a block or transaction."""
-    for line in ledger_explorer.list_details(entry):
+    for line in explorer_rows.list_details(entry):
         printer.line(*line, hang=len(line[0][0]))
 
 
@@ -90,5 +90,5 @@ def to_result_document(result: ContractResult) -> str:
 
 def write_contract_result(printer: TextStream, result: ContractResult) -> None:
     """Write the result of a contract deployment or transaction."""
-    for line in ledger_explorer.list_contract_result(result):
+    for line in explorer_rows.list_contract_result(result):
         printer.line(*line, hang=len(line[0][0]))

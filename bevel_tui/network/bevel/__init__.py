@@ -1,1 +1,1 @@
-"""Deprecated location of `bevel_tui.network.bevel_yaml`, to be removed after one release."""
+"""Deprecated location of `bevel_tui.interop.network_yaml`, to be removed after one release."""

@@ -1,5 +1,5 @@
 """Deprecated location of `Options`, to be removed after one release. Import it from `bevel_tui.api` instead."""
 
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
+from bevel_tui.platforms.common.interop.network_yaml import Options
 
 __all__ = ["Options"]

@@ -1,4 +1,1 @@
-"""Adopt networks that were deployed without bevel-tui by reading the clusters and writing a preset.
-
-The clusters are not changed.
-"""
+"""Keep released import paths working. The code is in `interop.adoption`."""

@@ -75,7 +75,7 @@ PLATFORM = describe_platform(
     volumes={"besu-node": NODE_VOLUMES},
     modules={
         **MODULES,
-        "adoption": "bevel_tui.platforms.besu.adoption",
+        "adoption": "bevel_tui.platforms.besu.interop.adoption",
         "rules": "bevel_tui.platforms.besu.rules",
         "change_rules": "bevel_tui.platforms.besu.change_rules",
         "planner": "bevel_tui.platforms.besu.planner",

@@ -12,12 +12,12 @@ if TYPE_CHECKING:
     from bevel_tui.charts.pod_behaviour import ChartBehaviour
     from bevel_tui.platforms.common.access.contract_access import ContractAccess
     from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
-    from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, Description
     from bevel_tui.platforms.common.checks import Checks
     from bevel_tui.platforms.common.image_build import ImageBuild
+    from bevel_tui.platforms.common.interop.adoption_records import AdoptedNamespace, Description
+    from bevel_tui.platforms.common.interop.network_yaml import BevelYaml
     from bevel_tui.platforms.common.membership import Membership
     from bevel_tui.platforms.common.naming import NamedRelease, PortMap
-    from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.node_identity import NodeIdentity
     from bevel_tui.platforms.common.node_questions import QuestionSession
     from bevel_tui.platforms.common.peer_lists import PeerListDrift

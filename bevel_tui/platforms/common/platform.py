@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
     from bevel_tui.platforms.common.chain_files import StoredChains
     from bevel_tui.platforms.common.checks import Checks
+    from bevel_tui.platforms.common.interop.network_yaml import BevelYaml
     from bevel_tui.platforms.common.module_protocols import (
         Adoption,
         Certificates,
@@ -47,7 +48,6 @@ if TYPE_CHECKING:
         ToolFiles,
     )
     from bevel_tui.platforms.common.naming import PortMap
-    from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.permanent_facts import PermanentFacts
     from bevel_tui.platforms.common.private_stores import PrivateStore
     from bevel_tui.platforms.common.quorums import LedgerNode, Service

@@ -50,7 +50,7 @@ PLATFORM = Platform(
     },
     modules={
         "names": "bevel_tui.platforms.corda.names",
-        "adoption": "bevel_tui.platforms.corda.adoption",
+        "adoption": "bevel_tui.platforms.corda.interop.adoption",
         "rules": "bevel_tui.platforms.corda.rules",
         "members": "bevel_tui.platforms.corda.members",
         "change_rules": "bevel_tui.platforms.corda.change_rules",
@@ -58,7 +58,7 @@ PLATFORM = Platform(
         "certificates": "bevel_tui.platforms.corda.certificates",
         "checks": "bevel_tui.platforms.corda.checks",
         "ledger_reader": "bevel_tui.platforms.corda.explorer",
-        "bevel_yaml": "bevel_tui.platforms.corda.bevel_yaml",
+        "bevel_yaml": "bevel_tui.platforms.corda.interop.network_yaml",
     },
     ports_per_chart={"corda-node": 1},
 )

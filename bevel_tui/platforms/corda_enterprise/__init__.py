@@ -30,9 +30,9 @@ PLATFORM = replace(
     volumes={"enterprise-node": corda.PLATFORM.volumes["corda-node"]},
     modules={
         **corda.PLATFORM.modules,
-        "adoption": "bevel_tui.platforms.corda_enterprise.adoption",
+        "adoption": "bevel_tui.platforms.corda_enterprise.interop.adoption",
         "planner": "bevel_tui.platforms.corda_enterprise.planner",
-        "bevel_yaml": "bevel_tui.platforms.corda_enterprise.bevel_yaml",
+        "bevel_yaml": "bevel_tui.platforms.corda_enterprise.interop.network_yaml",
     },
     ports_per_chart={"enterprise-node": 1},
 )

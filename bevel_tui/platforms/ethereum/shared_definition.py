@@ -25,7 +25,7 @@ MODULES = {
     "contracts": "bevel_tui.platforms.ethereum.explorer.contracts.commands",
     "ledger_reader": "bevel_tui.platforms.ethereum.explorer.ledger_reader",
     "stored_chains": "bevel_tui.platforms.ethereum.stored_chains",
-    "bevel_yaml": "bevel_tui.platforms.ethereum.bevel_yaml",
+    "bevel_yaml": "bevel_tui.platforms.ethereum.interop.network_yaml",
 }
 NODE_VOLUMES = (
     VolumeSize("storage.size", "ledger"),

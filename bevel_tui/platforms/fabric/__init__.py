@@ -167,7 +167,7 @@ PLATFORM = Platform(
     },
     modules={
         "names": "bevel_tui.platforms.fabric.names",
-        "adoption": "bevel_tui.platforms.fabric.adoption",
+        "adoption": "bevel_tui.platforms.fabric.interop.adoption",
         "rules": "bevel_tui.platforms.fabric.rules",
         "members": "bevel_tui.platforms.fabric.members",
         "hash_reader": "bevel_tui.platforms.fabric.queries.block_hashes",
@@ -188,7 +188,7 @@ PLATFORM = Platform(
         "checks": "bevel_tui.platforms.fabric.health.checks",
         "ledger_reader": "bevel_tui.platforms.fabric.explorer.ledger_reader",
         "stored_chains": "bevel_tui.platforms.fabric.stored_chains",
-        "bevel_yaml": "bevel_tui.platforms.fabric.network_yaml.bevel_yaml",
+        "bevel_yaml": "bevel_tui.platforms.fabric.interop.network_yaml",
     },
     change_charts=("bevel_tui.platforms.fabric.channel_update_chart",),
 )

@@ -54,7 +54,7 @@ PLATFORM = Platform(
     },
     modules={
         "names": "bevel_tui.platforms.indy.names",
-        "adoption": "bevel_tui.platforms.indy.adoption",
+        "adoption": "bevel_tui.platforms.indy.interop.adoption",
         "rules": "bevel_tui.platforms.indy.rules",
         "member_reader": "bevel_tui.platforms.indy.explorer.ledger_reader",
         "members": "bevel_tui.platforms.indy.members",
@@ -65,7 +65,7 @@ PLATFORM = Platform(
         "history": "bevel_tui.platforms.indy.history",
         "checks": "bevel_tui.platforms.indy.checks",
         "ledger_reader": "bevel_tui.platforms.indy.explorer.ledger_reader",
-        "bevel_yaml": "bevel_tui.platforms.indy.bevel_yaml",
+        "bevel_yaml": "bevel_tui.platforms.indy.interop.network_yaml",
     },
     ports_per_chart={"indy-node": 2},  # one for nodes, one for clients
 )

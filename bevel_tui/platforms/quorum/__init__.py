@@ -47,7 +47,7 @@ PLATFORM = describe_platform(
     volumes={"quorum-node": NODE_VOLUMES},
     modules={
         **MODULES,
-        "adoption": "bevel_tui.platforms.quorum.adoption",
+        "adoption": "bevel_tui.platforms.quorum.interop.adoption",
         "rules": "bevel_tui.platforms.quorum.rules",
         "change_rules": "bevel_tui.platforms.ethereum.change_rules",
         "keys": "bevel_tui.platforms.quorum.keys",

@@ -56,7 +56,7 @@ PLATFORM = Platform(
     },
     modules={
         "names": "bevel_tui.platforms.substrate.names",
-        "adoption": "bevel_tui.platforms.substrate.adoption",
+        "adoption": "bevel_tui.platforms.substrate.interop.adoption",
         "rules": "bevel_tui.platforms.substrate.rules",
         "members": "bevel_tui.platforms.substrate.members",
         "member_reader": "bevel_tui.platforms.substrate.member_reader",
@@ -64,7 +64,7 @@ PLATFORM = Platform(
         "planner": "bevel_tui.platforms.substrate.planner",
         "checks": "bevel_tui.platforms.substrate.checks",
         "ledger_reader": "bevel_tui.platforms.substrate.explorer.ledger_reader",
-        "bevel_yaml": "bevel_tui.platforms.substrate.bevel_yaml",
+        "bevel_yaml": "bevel_tui.platforms.substrate.interop.network_yaml",
     },
     ports_per_chart={"substrate-node": 1, "dscp-ipfs-node": 1},
 )

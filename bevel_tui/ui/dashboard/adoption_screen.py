@@ -34,7 +34,7 @@ from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views.problems import format_error
 
 if TYPE_CHECKING:
-    from bevel_tui.operations.adopt.releases_to_networks import Adopted, RunningNetwork
+    from bevel_tui.interop.adoption.releases_to_networks import Adopted, RunningNetwork
 
 _CHOOSE = "Press Enter to see the preset that describes the network."
 _NONE_FOUND = (
@@ -74,7 +74,7 @@ class AdoptionScreen(BaseScreen):
 
     @activity("Reading the clusters", group="read")
     async def action_read(self) -> None:
-        from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError
+        from bevel_tui.interop.adoption.releases_to_networks import NoNetworkError
 
         self._show_message("")
         try:
@@ -168,7 +168,7 @@ class AdoptedScreen(BaseScreen):
         show_dialog(self.app, FileDialog("Save the preset", path, saving=True, own=self._saved), self._save_preset)
 
     def _save_preset(self, path: Path) -> None:
-        from bevel_tui.operations.adopt.preset_text import preset_text
+        from bevel_tui.interop.adoption.preset_text import preset_text
 
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
@@ -188,7 +188,7 @@ class AdoptedScreen(BaseScreen):
 
 
 def _describe_unknown_settings(adopted: Adopted) -> Content:
-    from bevel_tui.operations.adopt.preset_text import describe_managers
+    from bevel_tui.interop.adoption.preset_text import describe_managers
 
     parts = [Content.assemble((f"{clean(path)}\n", "bold"), clean(sentence)) for path, sentence in adopted.unknown]
     parts += [Content(clean(sentence)) for sentence in describe_managers(adopted)]

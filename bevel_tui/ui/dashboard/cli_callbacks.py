@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from textual.screen import Screen
 
+    from bevel_tui.interop.adoption.releases_to_networks import RunningNetwork
     from bevel_tui.network.model import Network
-    from bevel_tui.operations.adopt.releases_to_networks import RunningNetwork
     from bevel_tui.records.checks import CheckResult
     from bevel_tui.ui.wizard.session import Setup
 

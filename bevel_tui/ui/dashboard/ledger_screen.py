@@ -17,7 +17,7 @@ from textual.widgets import DataTable, Sparkline, Static
 
 from bevel_tui.api import contracts
 from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
-from bevel_tui.explorer import explorer_rows as ledger_explorer
+from bevel_tui.explorer import explorer_rows
 from bevel_tui.explorer.explorer_rows import (
     LedgerView,
     describe_height,
@@ -223,7 +223,7 @@ class LedgerScreen(BaseScreen):
         rows: list[Row] = []
         newest_first = list(reversed(self._view.blocks))
         is_folded = self._collapses_empty_blocks and not self.query_one("#ledger-blocks", Table).pattern
-        for blocks in ledger_explorer.fold_blocks(newest_first) if is_folded else [[block] for block in newest_first]:
+        for blocks in explorer_rows.fold_blocks(newest_first) if is_folded else [[block] for block in newest_first]:
             if len(rows) >= _MAX_ROWS:
                 break
             block = blocks[0]

@@ -9,7 +9,7 @@ import shlex
 from collections.abc import Iterable, Sequence
 
 from bevel_tui.api import contracts
-from bevel_tui.explorer import explorer_rows as ledger_explorer
+from bevel_tui.explorer import explorer_rows
 from bevel_tui.network.model import Network
 from bevel_tui.records.contracts import Contract, ContractCall, ContractResult
 from bevel_tui.records.errors import BevelError
@@ -102,12 +102,12 @@ class TransactionPanel(Lines):
         if outcome.block is not None:
             spans = [(clean(f"Sent via {outcome.cluster}. Block {outcome.block} is in"), "")]
             order = [cluster.name for cluster in self._network.clusters]
-            arrivals = ledger_explorer.count_arrivals(heights, outcome.channel, outcome.block, order)
+            arrivals = explorer_rows.count_arrivals(heights, outcome.channel, outcome.block, order)
             for cluster, (arrived, nodes) in arrivals.items():
                 state = "ok" if arrived else "running"
                 spans += [(f"  {glyph(state)} {cluster}", style(state)), (f" {arrived}/{nodes} nodes", "dim")]
             lines += wrap(canvas, *spans)
-        facts = [f"result: {ledger_explorer.format_json_value(outcome.result)}"] if outcome.result is not None else []
+        facts = [f"result: {explorer_rows.format_json_value(outcome.result)}"] if outcome.result is not None else []
         facts += [f"event: {event.name}" for event in outcome.events]
         lines += [canvas.fit(clean("  ".join(facts)))] if facts else []
         return lines + (wrap(canvas, (clean(outcome.note), "yellow")) if outcome.note else [])

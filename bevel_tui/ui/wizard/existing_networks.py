@@ -75,7 +75,7 @@ def ask_for_import(app: App[int], setup: Setup) -> None:
 
 async def adopt_network(app: App[int], setup: Setup) -> None:
     """Find networks deployed by other tools and open one for review, letting the user choose if there are several."""
-    from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError, RunningNetwork
+    from bevel_tui.interop.adoption.releases_to_networks import NoNetworkError, RunningNetwork
 
     async def describe(network: RunningNetwork) -> None:
         with show_errors(app):

@@ -13,10 +13,10 @@ from typing import Any
 
 import pytest
 
+from bevel_tui.interop.export.prerequisites import list_commands
+from bevel_tui.interop.export.releases import ExportPlan
 from bevel_tui.network import rules
 from bevel_tui.network.model import Network
-from bevel_tui.operations.export.prerequisites import list_commands
-from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest

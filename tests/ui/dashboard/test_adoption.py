@@ -13,10 +13,10 @@ import pytest
 from textual.pilot import Pilot
 from textual.widgets import DataTable, Static
 
+from bevel_tui.interop.adoption.read_releases import ClusterContents
+from bevel_tui.interop.adoption.releases_to_networks import RunningNetwork, running_networks
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
-from bevel_tui.operations.adopt.read_releases import ClusterContents
-from bevel_tui.operations.adopt.releases_to_networks import RunningNetwork, running_networks
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.ui.app import BevelApp
@@ -25,7 +25,7 @@ from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.connection_screen import ConnectionScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from tests.operations.adopt.fabric_playbooks import node, playbooks
+from tests.interop.adoption.fabric_playbooks import node, playbooks
 from tests.stories import T0
 from tests.ui.dashboard.recorded import Played, checked, healthy
 from tests.ui.snapshot import SIZES, running, settle

@@ -1,1 +1,1 @@
-"""The parts of Bevel's network.yaml that all platforms share."""
+"""Keep released import paths working. The code is in `platforms.common.interop`."""

@@ -1,0 +1,1 @@
+"""Adopt GoQuorum networks."""

@@ -1,0 +1,117 @@
+"""Corda Enterprise networks by the charts' README. [r3-corda-ent/charts/README.md, values/noproxy-and-novault]"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from bevel_tui.records.steps import ObjectRef
+from tests.interop.adoption.corda import behind
+from tests.interop.adoption.installing import Person
+
+GLOBAL: dict[str, Any] = {
+    "serviceAccountName": "bevel-auth",
+    "cluster": {"provider": "azure", "cloudNativeServices": False},
+    "vault": {"type": "kubernetes"},
+}
+INIT: dict[str, Any] = {"global": {**GLOBAL, "vault": {"type": "kubernetes", "network": "corda-ent"}}}
+COMMON: dict[str, Any] = {
+    "global": {**GLOBAL, "proxy": {"provider": "none", "externalUrlSuffix": "svc.cluster.local"}},
+    "tls": {"enabled": False},
+}
+#: selects Vault's policy
+NETWORK: dict[str, Any] = {"global": {"vault": {"network": "corda-enterprise"}}}
+CENM: dict[str, Any] = {
+    **COMMON,
+    "storage": {"size": "1Gi", "dbSize": "5Gi", "allowedTopologies": {"enabled": False}},
+    "settings": {"removeKeysOnDelete": True},
+}
+
+
+def node(legal_name: str, kind: str = "node", **conf: Any) -> dict[str, Any]:
+    return {
+        **COMMON,
+        "image": {kind: {"repository": "corda/corda-enterprise", "tag": "4.10.3-zulu-openjdk8-alpine"}},
+        "network": {"creds": {"truststore": "password"}},
+        "nodeConf": {
+            "legalName": legal_name,
+            "networkMapPort": 10000,
+            "doormanDomain": "idman.supplychain-ent",
+            "networkMapDomain": "cenm-networkmap.supplychain-ent",
+            "networkMapURL": "http://cenm-networkmap.supplychain-ent:10000",
+            "doormanURL": "http://idman.supplychain-ent:10000",
+            **conf,
+        },
+    }
+
+
+async def two_clusters(person: Person) -> None:
+    """README, "With Ambassador proxy and Vault", the second node in another cluster."""
+    east, founder, other = "east.example.test", "supplychain-ent", "manufacturer-ent"
+    for cluster, namespace in (("east", founder), ("west", other)):
+        await person.gateway(cluster, "ambassador", "edge-stack")
+        await person.root_token(cluster, namespace)
+    first, second = behind("supplychain", east), behind("manufacturer", "west.example.test")
+    await person.helm_install("east", "init", "enterprise-init", founder, first, NETWORK)
+    # the hooks need the role in Vault that this Job creates
+    await person.ready("east", founder, jobs=True)
+    tls = {"tls": {"enabled": True, "nameOverride": "cenm-tls", "settings": {"networkServices": True}}}
+    await person.helm_install("east", "cenm", "cenm", founder, CENM, first, tls)
+    await person.ready("east", founder)
+    conf = {
+        "doormanPort": 443,
+        "networkMapPort": 443,
+        "doormanDomain": f"cenm-doorman.{east}",
+        "networkMapDomain": f"cenm-nms.{east}",
+        "networkMapURL": f"https://cenm-nms.{east}",
+        "doormanURL": f"https://cenm-doorman.{east}",
+    }
+    service = {"validating": True, "serviceLegalName": "O=Notary,OU=Notary Service,L=London,C=GB"}
+    notary = node("O=Notary,OU=Notary,L=London,C=GB", "notary", **conf, notary=service)
+    named = {"tls": {"enabled": True, "nameOverride": "notary-tls"}}
+    await person.helm_install("east", "notary", "enterprise-node", founder, notary, first, named)
+    await person.object("east", "Secret", founder, "notary-info")
+    # without the prefix the host would begin with a dash
+    await person.helm_install("east", "networkmap", "cenm-networkmap", founder, CENM, first, {"prefix": "cenm"})
+    await person.ready("east", founder)
+    await person.helm_install("west", "init", "enterprise-init", other, second, NETWORK)
+    await person.ready("west", other, jobs=True)
+    for name, key in (
+        ("cenm-certs", "network-root-truststore.jks"),
+        ("doorman-tls-certs", "tls.crt"),
+        ("nms-tls-certs", "tls.crt"),
+    ):
+        await _copy(person, name, key, "west")
+    manufacturer = node("O=Manufacturer,OU=Node,L=London,C=GB", **conf)
+    named = {"tls": {"enabled": True, "nameOverride": "node-tls"}}
+    await person.helm_install("west", "node", "enterprise-node", other, manufacturer, second, named)
+    await person.ready("west", other)
+
+
+async def _copy(person: Person, name: str, key: str, cluster: str) -> None:
+    """``kubectl get secret``, ``kubectl create secret generic --from-file``, from the founder to the other namespace."""
+    found = await person.box.clients["east"].get(ObjectRef("v1", "Secret", name, "supplychain-ent"))
+    assert found is not None, name
+    meta = {"name": name, "namespace": "manufacturer-ent"}
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "data": {key: found["data"][key]}}
+    await person.box.clients[cluster].create(secret)
+
+
+async def one_cluster(person: Person) -> None:
+    """README, "Without Proxy or Vault", and "To setup another node in a different namespace"."""
+    founder, other = "supplychain-ent", "manufacturer-ent"
+    await person.helm_install("east", "init", "enterprise-init", founder, INIT)
+    await person.helm_install("east", "cenm", "cenm", founder, CENM)
+    await person.ready("east", founder)
+    service = {"validating": True, "serviceLegalName": "O=Notary,OU=Notary Service,L=London,C=GB"}
+    notary = node("O=Notary,OU=Notary,L=London,C=GB", "notary", doormanPort=10000, notary=service)
+    await person.helm_install("east", "notary", "enterprise-node", founder, notary)
+    await person.object("east", "Secret", founder, "notary-info")
+    await person.helm_install("east", "networkmap", "cenm-networkmap", founder, CENM)
+    await person.helm_install("east", "node", "enterprise-node", founder, node("O=Node,OU=Node,L=London,C=GB"))
+    await person.ready("east", founder)
+    await person.helm_install("east", "init", "enterprise-init", other, INIT)
+    await _copy(person, "cenm-certs", "network-root-truststore.jks", "east")
+    # the README takes the same file again; no two nodes of a network have the same name
+    manufacturer = node("O=Manufacturer,OU=Node,L=London,C=GB")
+    await person.helm_install("east", "manufacturer", "enterprise-node", other, manufacturer)
+    await person.ready("east", other)

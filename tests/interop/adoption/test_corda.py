@@ -1,0 +1,91 @@
+"""Corda networks that were installed by the charts' READMEs, adopted."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from tests.interop.adoption import corda, corda_enterprise
+from tests.interop.adoption.installing import person
+from tests.interop.adoption.operating import Operator
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
+
+
+async def test_network_is_left_as_it_is(tmp_path: Path) -> None:
+    async with person(tmp_path, "east") as somebody:
+        await corda.one_cluster(somebody)
+        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
+        operator = Operator(somebody, found.network)
+        founder, manufacturer = operator.document["organizations"]
+        assert founder["release_names"] == {"notary-supplychain-1": "notary"}
+        assert founder["corda"] == {"notaries": 1, "nodes": 0}
+        assert manufacturer["release_names"] == {"node-manufacturer-1": "manufacturer"}
+        assert found.unknown == ()
+        assert await operator.diff() == []
+        assert await operator.deploy() == {}
+        await _grow(operator, "east", "init", "node-broker-1")
+
+
+@pytest.mark.repeated
+async def test_two_clusters_with_vault_get_routes_and_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("VAULT_TOKEN", "t")
+    async with person(tmp_path, "east", "west") as somebody:
+        await corda.two_clusters(somebody)
+        found = await api.adopt(["east", "west"], kubeconfig=somebody.kubeconfig)
+        assert [path for path, _ in found.unknown] == ["vault.token"]
+        operator = Operator(somebody, found.network)
+        missing = await operator.diff()
+        assert {change.step for change in missing} == {
+            "east/supplychain-ns/notary-p2p",
+            "west/manufacturer-ns/manufacturer-p2p",
+        }
+        assert "Bevel's chart does not route the p2p port" in missing[0].cause
+        assert await operator.deploy() == {"notary-p2p": "install", "manufacturer-p2p": "install"}
+        await _grow(operator, "west", "init", "node-broker-1", "node-broker-1-p2p")
+
+
+@pytest.mark.repeated
+async def test_enterprise_nodes_in_two_clusters_keep_port_443(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("VAULT_TOKEN", "t")
+    async with person(tmp_path, "east", "west") as somebody:
+        await corda_enterprise.two_clusters(somebody)
+        found = await api.adopt(["east", "west"], kubeconfig=somebody.kubeconfig)
+        assert [path for path, _ in found.unknown] == ["vault.token"]
+        operator = Operator(somebody, found.network)
+        assert [one["cluster"] for one in operator.document["organizations"]] == ["east", "west"]
+        assert [one["release_ports"] for one in operator.document["organizations"]] == [{"notary": 443}, {"node": 443}]
+        assert await operator.diff() == []
+        assert await operator.check() == []
+        await _grow(operator, "west", "init", "node-broker-1", "node-broker-1-p2p")
+
+
+@pytest.mark.repeated
+async def test_enterprise_network_grows(tmp_path: Path) -> None:
+    async with person(tmp_path, "east") as somebody:
+        await corda_enterprise.one_cluster(somebody)
+        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
+        operator = Operator(somebody, found.network)
+        assert operator.document["platform"] == {"type": "corda-enterprise"}
+        founder, manufacturer = operator.document["organizations"]
+        assert founder["release_names"] == {"notary-supplychain-1": "notary", "node-supplychain-1": "node"}
+        assert founder["corda"] == {"notaries": 1}
+        assert manufacturer["release_names"] == {"node-manufacturer-1": "manufacturer"}
+        assert found.unknown == ()
+        assert await operator.diff() == []
+        assert await operator.check() == []
+        assert await operator.deploy() == {}
+        await _grow(operator, "east", "init", "node-broker-1")
+
+
+async def _grow(operator: Operator, cluster: str, *releases: str) -> None:
+    """Add an organization, which installs these releases and leaves nothing to change or to complain about."""
+    document = operator.document
+    document["organizations"].append({"name": "broker", "cluster": cluster})
+    operator.edit(document)
+    assert await operator.deploy() == dict.fromkeys(releases, "install")
+    assert await operator.diff() == []
+    assert await operator.check() == []
+    assert await operator.deploy() == {}

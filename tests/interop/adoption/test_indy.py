@@ -1,0 +1,56 @@
+"""An Indy network that was installed by the charts' README, adopted."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from tests.interop.adoption import indy
+from tests.interop.adoption.installing import person
+from tests.interop.adoption.operating import Operator
+
+
+@pytest.mark.sandbox
+@pytest.mark.timeout(300)
+async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
+    async with person(tmp_path, "east") as somebody:
+        nodes = await somebody.box.clients["east"].list("v1", "Node")
+        address = next(a["address"] for a in nodes[0]["status"]["addresses"] if a["type"] == "ExternalIP")
+        await indy.one_cluster(somebody, address)
+        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
+        operator = Operator(somebody, found.network)
+        authority, university = operator.document["organizations"]
+        assert authority["indy"] == {"trustee": True}
+        assert university["indy"] == {"endorser": True, "stewards": 3}
+        assert university["release_ports"] == indy.STEWARDS
+        assert operator.document["clusters"][0]["public_ip"] == address
+        assert found.unknown == ()
+        assert await operator.diff() == []
+        assert await operator.deploy() == {}
+
+        document = operator.document
+        document["organizations"].append({"name": "store", "cluster": "east", "indy": {"endorser": True}})
+        operator.edit(document)
+        assert (await operator.deploy()).keys() == {"store-keys", "genesis", "store-endorser-id"}
+        assert await operator.diff() == []
+
+
+@pytest.mark.repeated
+@pytest.mark.sandbox
+@pytest.mark.timeout(300)
+async def test_vault_and_two_clusters_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    async with person(tmp_path, "east", "west") as somebody:
+        await indy.two_clusters(somebody)
+        found = await api.adopt(["east", "west"], kubeconfig=somebody.kubeconfig)
+        assert [path for path, _ in found.unknown] == ["vault.token"]
+        operator = Operator(somebody, found.network)
+        assert await operator.diff() == []
+        assert await operator.check() == []
+        document = operator.document
+        document["organizations"].append({"name": "store", "cluster": "west", "indy": {"endorser": True}})
+        operator.edit(document)
+        monkeypatch.setenv("VAULT_TOKEN", "t")
+        assert (await operator.deploy()).keys() == {"store-keys", "genesis", "store-endorser-id"}
+        assert await operator.diff() == []

@@ -1,0 +1,67 @@
+"""GoQuorum networks that were installed by the charts' README, adopted."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from tests.interop.adoption import quorum
+from tests.interop.adoption.installing import person
+from tests.interop.adoption.operating import Operator
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
+
+
+@pytest.mark.repeated
+async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
+    async with person(tmp_path, "east") as somebody:
+        await quorum.one_cluster(somebody)
+        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
+        operator = Operator(somebody, found.network)
+        assert operator.document["platform"] == {"type": "quorum", "version": "latest"}
+        founder, carrier = operator.document["organizations"]
+        assert founder["quorum"] == {"validators": 4}
+        assert founder["release_names"] == {"member-supplychain-0": "member-0"}
+        assert carrier["release_names"] == {"member-carrier-0": "member-1"}
+        assert await operator.diff() == []
+        assert await operator.deploy() == {}
+
+        document = operator.document
+        document["organizations"].append({"name": "broker", "cluster": "east"})
+        operator.edit(document)
+        assert await operator.deploy() == {"genesis": "install", "member-broker-0": "install"}
+        assert await operator.diff() == []
+
+
+@pytest.mark.repeated
+async def test_tessera_and_vault_in_two_clusters_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    async with person(tmp_path, "east", "west") as somebody:
+        await quorum.two_clusters(somebody)
+        found = await api.adopt(["east", "west"], kubeconfig=somebody.kubeconfig)
+        assert [path for path, _ in found.unknown] == ["vault.token"]
+        operator = Operator(somebody, found.network)
+        assert operator.document["platform"]["transaction_manager"] == "tessera"
+        assert [one["release_names"] for one in operator.document["organizations"]] == [
+            {"member-supplychain-0": "member-0"},
+            {"member-carrier-0": "member-0"},
+        ]
+        assert await operator.diff() == []
+        assert await operator.check() == []
+        assert await operator.deploy() == {}
+
+        document = operator.document
+        document["organizations"].append({"name": "broker", "cluster": "west"})
+        operator.edit(document)
+        monkeypatch.setenv("VAULT_TOKEN", "t")
+        applied = await operator.deploy(*quorum.UNNAMED_MANAGERS)
+        assert applied == {"genesis": "install", "member-broker-0": "install"}
+        assert await operator.diff() == []
+
+        # the charts' certificates do not name the transaction managers
+        somebody.box.world.clock.speed = 10  # an ended Job stays for 60 s of this clock
+        told = [one async for one in api.renew(operator.network, 0.0, kubeconfig=somebody.kubeconfig)]
+        assert {one.organization for one in told if one.state == "renewed"} == {"supplychain", "carrier"}, told
+        assert await operator.check() == []
+        assert await api.due_renewals(operator.network, 0.0, kubeconfig=somebody.kubeconfig) == ()

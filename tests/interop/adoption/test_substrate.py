@@ -1,0 +1,38 @@
+"""A Substrate network that was installed by the charts' README, adopted."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from tests.interop.adoption import substrate
+from tests.interop.adoption.installing import person
+from tests.interop.adoption.operating import Operator
+
+
+@pytest.mark.repeated
+@pytest.mark.sandbox
+@pytest.mark.timeout(300)
+async def test_network_keeps_its_names_and_gets_an_ipfs_node(tmp_path: Path) -> None:
+    async with person(tmp_path, "east") as somebody:
+        await substrate.one_cluster(somebody)
+        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
+        assert found.unknown == ()
+        operator = Operator(somebody, found.network)
+        oem, tierone, tiertwo = operator.document["organizations"]
+        assert oem["substrate"] == {"validators": 2, "ipfs": 1}
+        assert oem["release_names"] == {"dscp-ipfs-node-oem-1": "dscp-ipfs-node-1"}
+        assert tierone["release_names"]["tierone-validator-1-node"] == "tierone-validator-3-node"
+        assert tiertwo["release_names"]["tiertwo-member-1"] == "tiertwo-member-3"
+        assert await operator.diff() == []
+        assert await operator.check() == []
+        assert await operator.deploy() == {}
+
+        document = operator.document
+        # the genesis lists the nodes that may join, so only IPFS nodes can be added
+        document["organizations"][0]["substrate"]["ipfs"] = 2
+        operator.edit(document)
+        assert await operator.deploy() == {"dscp-ipfs-node-oem-2": "install"}
+        assert await operator.diff() == []

@@ -1,0 +1,104 @@
+"""What an imported network gets because it is new, and that no change is silent."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from bevel_tui import api
+from bevel_tui.interop.network_yaml.read import Imported
+from bevel_tui.network.load import validate_data
+from bevel_tui.network.save import dump
+from bevel_tui.plan.build import refuse_new_network
+from bevel_tui.platforms.common.versions.version_facts import read_current
+from bevel_tui.records.errors import BevelError
+from tests.platforms.networks import CLUSTERS, document
+
+
+def import_file(folder: Path, kind: str, services: Any, name: str = "hub", **more: Any) -> Imported:
+    organization = {"name": name, "k8s": {"context": "east"}, "services": services}
+    network = {"type": kind, "env": {"proxy": "none"}, "organizations": [organization], **more}
+    (folder / "network.yaml").write_text(yaml.safe_dump({"network": network}))
+    return api.import_network_yaml(folder / "network.yaml")
+
+
+def import_fabric(folder: Path, **more: Any) -> Imported:
+    return import_file(folder, "fabric", {"orderers": [{"name": "orderer1"}], "peers": [{"name": "peer0"}]}, **more)
+
+
+def list_paths(imported: Imported, kind: str) -> list[str]:
+    return [note.path for note in imported.notes if note.kind == kind]
+
+
+@pytest.mark.parametrize(("stated", "version"), [("2.2.2", read_current("fabric")), ("3.1.5", "3.1.5")])
+def test_an_old_version_becomes_the_current_one(tmp_path: Path, stated: str, version: str) -> None:
+    imported = import_fabric(tmp_path, version=stated)
+    (tmp_path / "preset.yaml").write_text(dump(imported.network))
+    network = api.load(str(tmp_path / "preset.yaml"))
+    refuse_new_network(network)
+    assert (network.defaults, network.platform.model_dump()["version"]) == (2026, version)
+    assert ("network.version" in list_paths(imported, "changed")) == (stated != version)
+    assert "defaults: 2026" in list_paths(imported, "changed")
+
+
+def test_the_note_names_the_version_in_the_file(tmp_path: Path) -> None:
+    services = {"validators": [{"name": f"validator{number}"} for number in range(4)]}
+    imported = import_file(tmp_path, "besu", services, version="22.10.2", config={"consensus": "qbft"})
+    (message,) = [note.message for note in imported.notes if (note.kind, note.path) == ("changed", "network.version")]
+    assert "22.10.2" in message
+    assert "23.10.2" not in message
+
+
+def test_labels_and_a_private_registry_are_carried_over(tmp_path: Path) -> None:
+    env = {"proxy": "none", "labels": {"deployment": {"team": "ledger"}, "service": {"a": "b"}, "pvc": {}}}
+    imported = import_fabric(tmp_path, env=env, docker={"url": "https://registry.example.test/bevel/"})
+    assert (imported.network.pods.labels, imported.network.pods.mirror) == (
+        {"team": "ledger"},
+        "registry.example.test/bevel",
+    )
+    assert "service" in list_paths(imported, "changed") and "pvc" not in list_paths(imported, "changed")
+    assert list_paths(imported, "fill-in") == ["network.docker.url"]
+    assert import_fabric(tmp_path, docker={"url": "ghcr.io/hyperledger"}).network.pods.mirror is None
+
+
+def test_a_long_channel_name_hides_no_other_obstacle(tmp_path: Path) -> None:
+    channels = [
+        {"channel_name": "much-too-long-name-" * 2 + "for-a-label", "participants": [{"name": "joint-venture"}]}
+    ]
+    with pytest.raises(BevelError) as refusal:
+        import_fabric(tmp_path, name="joint-venture", channels=channels)
+    assert {line.partition("[")[0] for line in refusal.value.details} == {"network.channels", "network.organizations"}
+
+
+@pytest.mark.parametrize(("unit", "changed"), [("Notary", ["serviceName"]), ("Desk", ["serviceName", "subject"])])
+def test_another_name_of_a_notary_is_told(tmp_path: Path, unit: str, changed: list[str]) -> None:
+    notary = {"name": "notary", "subject": f"O=Bank,OU={unit},L=Rome,C=IT", "serviceName": "O=Seal,L=Rome,C=IT"}
+    imported = import_file(tmp_path, "corda", {"notaries": [notary]})
+    assert sorted(path.rpartition(".")[2] for path in list_paths(imported, "changed") if "notaries" in path) == changed
+
+
+def test_an_empty_monitoring_section_causes_a_warning() -> None:
+    preset = document(
+        {"type": "besu"}, "none", [{"name": "one", "cluster": "east", "besu": {"validators": 4}}], clusters=CLUSTERS[:1]
+    )
+    assert "monitoring-empty" in {problem.code for problem in validate_data({**preset, "monitoring": None})[1]}
+    assert "monitoring-empty" not in {problem.code for problem in validate_data(preset)[1]}
+
+
+def test_a_setting_of_another_platform_gets_no_guess() -> None:
+    preset = document(
+        {"type": "quorum", "accounts": []}, "none", [{"name": "one", "cluster": "east"}], clusters=CLUSTERS[:1]
+    )
+    (problem,) = (problem for problem in validate_data(preset)[1] if problem.code == "unknown-key")
+    assert "besu" in problem.message and "account_password" not in problem.message
+
+
+@pytest.mark.parametrize(("value", "kind"), [("true", "changed"), ("false", "left-out")])
+def test_tls_of_a_chaincode_server_is_a_named_difference(tmp_path: Path, value: str, kind: str) -> None:
+    chaincode = {"name": "orders", "external_chaincode": True, "image": "example.test/orders:1", "tls": value}
+    services = {"orderers": [{"name": "orderer1"}], "peers": [{"name": "peer0", "chaincodes": [chaincode]}]}
+    channels = [{"channel_name": "trade", "participants": [{"name": "hub"}]}]
+    assert "tls" in list_paths(import_file(tmp_path, "fabric", services, channels=channels), kind)
