@@ -35,8 +35,8 @@ from bevel_tui.operations.volumes.volume_pod import (
     delete_leftover_pods,
     run_volume_pod,
 )
-from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.decide.pull_secrets import list_pull_secrets
+from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.volumes.pull_secrets import list_pull_secrets
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError

@@ -13,8 +13,8 @@ from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.decide.placement_rules import list_outsider_uses
+from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.moves.placement_rules import list_outsider_uses
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, ObservedState
 
 

@@ -14,7 +14,7 @@ from bevel_tui.clusters.require_members import require_members
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.plan.decide.auto_domains import require_domains
+from bevel_tui.plan.decide.gateways.auto_domains import require_domains
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
 from bevel_tui.platforms.common.module_protocols import LedgerReader
 from bevel_tui.platforms.registry import platform

@@ -1,4 +1,4 @@
-"""Permits for irreversible changes. Only `plan.decide.loss_gate` issues them.
+"""Permits for irreversible changes. Only `plan.decide.gate.loss_gate` issues them.
 
 The Kubernetes client and the Helm driver check the permit right before making a change, so a code path that bypasses
 `loss_gate` fails without losing data. The active permit is stored in a context variable, so that the helper functions
@@ -25,7 +25,7 @@ _ACTIVE_GRANTS: ContextVar[frozenset[tuple[Verb, str, str | None]]] = ContextVar
 
 @dataclass(frozen=True, slots=True)
 class Permit:
-    """The operations that `plan.decide.loss_gate` has allowed, as (verb, step ID) pairs."""
+    """The operations that `plan.decide.gate.loss_gate` has allowed, as (verb, step ID) pairs."""
 
     grants: frozenset[tuple[Verb, str]] = frozenset()
 

@@ -1,6 +1,6 @@
 """The effects of a deployment on a running ledger, described in ledger terms.
 
-The gate (`plan.decide.loss_gate`) uses the effects to decide whether a destructive change may proceed. `plan --diff`,
+The gate (`plan.decide.gate.loss_gate`) uses the effects to decide whether a destructive change may proceed. `plan --diff`,
 the confirmation prompt and the screens show the same list, so the user sees exactly the facts that bevel-tui bases its
 decisions on.
 """
@@ -88,7 +88,7 @@ Action = (
 class Fact(Flag):
     """Flags for the circumstances of an effect, as observed in the clusters.
 
-    They determine which rule in the table of `plan.decide.loss_gate` applies to the effect.
+    They determine which rule in the table of `plan.decide.gate.loss_gate` applies to the effect.
     """
 
     NONE = 0
@@ -128,7 +128,7 @@ class Effect:
 
     `name` is the suggested value for ``--allow-destructive``. `path`, `before` and `after` describe the preset field
     that causes the effect, and are empty if `reason` alone explains it. `code` identifies the effect for scripts, and
-    `subject` is what it applies to. The remaining fields are inputs for `plan.decide.loss_gate`.
+    `subject` is what it applies to. The remaining fields are inputs for `plan.decide.gate.loss_gate`.
     """
 
     path: str = ""
@@ -166,7 +166,7 @@ class Effect:
 
     @property
     def is_guarded(self) -> bool:
-        """Whether `plan.decide.loss_gate` has to allow the effect. Other effects are only shown to the user."""
+        """Whether `plan.decide.gate.loss_gate` has to allow the effect. Other effects are only shown to the user."""
         return self.kind not in {"warning", "note"}
 
     @property

@@ -11,13 +11,13 @@ from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations, seen_by
-from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.absence.missing_nodes import (
     describe_pauses,
     describe_stall,
     find_lasting_shortfalls,
     list_cut_off_names,
 )
+from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.observed.operators import find_own_names
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError

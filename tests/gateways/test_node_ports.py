@@ -16,8 +16,8 @@ from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.plan import render
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.node_ports import compare_shared_gateways, refuse_taken_node_ports
-from bevel_tui.plan.decide.shared_gateways import Neighbour, OtherNetworks
+from bevel_tui.plan.decide.gateways.node_ports import compare_shared_gateways, refuse_taken_node_ports
+from bevel_tui.plan.decide.neighbour_networks import Neighbour, OtherNetworks
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.gateways.gateway_service import convert_to_service

@@ -12,7 +12,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.other_networks import find_other_networks
+from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
 from bevel_tui.records.events import Notice, StepFinished
 from bevel_tui.records.gateways.facts import GATEWAY_API
 from bevel_tui.records.steps import ObjectRef

@@ -10,7 +10,7 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import RecordedState
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.decide.shared_gateways import merge_ports_and_names
+from bevel_tui.plan.decide.gateways.shared_gateways import merge_ports_and_names
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.ethereum.exposure import find_exposures

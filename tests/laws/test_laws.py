@@ -19,7 +19,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump_record
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.decide.destructive_changes import is_harmless
+from bevel_tui.plan.decide.gate.destructive_changes import is_harmless
 from bevel_tui.plan.decide.obsolete_releases import find_removal_steps
 from bevel_tui.plan.unapplied_changes import UNAPPLIED, list_unapplied_changes
 from bevel_tui.platforms.common.permanent_facts import Installed

@@ -14,7 +14,7 @@ from bevel_tui.operations.deploy.recording.founding_record import build_final_re
 from bevel_tui.operations.deploy.run.network_records import find_outdated_records
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Command, make_caching_planner
-from bevel_tui.plan.decide.removals import records_id
+from bevel_tui.plan.decide.removals.decide_removals import records_id
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.plan.observed.ledger_members import LedgerMembers

@@ -8,9 +8,9 @@ from functools import partial
 import pytest
 
 from bevel_tui.operations.watch.cluster_matching import ContextChoice, place_found_network
-from bevel_tui.plan.decide.decide_cleanup import decide_cleanup
+from bevel_tui.plan.decide.moves.decide_cleanup import decide_cleanup
 from bevel_tui.plan.decide.proposal import Command
-from bevel_tui.plan.decide.removal_listing import list_removals
+from bevel_tui.plan.decide.removals.removal_listing import list_removals
 from bevel_tui.plan.observed.cluster_identities import MOVES_KEY, Home
 from bevel_tui.plan.observed.observed_state import ObservedCluster
 from bevel_tui.plan.observed.placement import Standing, find_standing, select_named_sites, select_sites

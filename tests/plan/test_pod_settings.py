@@ -11,7 +11,8 @@ from bevel_tui.network.load import validate_data
 from bevel_tui.operations.deploy.install.changed_workloads import is_newer
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.decide.shared_gateways import Neighbour, OtherNetworks, join_shared_releases
+from bevel_tui.plan.decide.gateways.shared_gateways import join_shared_releases
+from bevel_tui.plan.decide.neighbour_networks import Neighbour, OtherNetworks
 from bevel_tui.plan.footprint import footprint
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.pod_policy import exempt_from_mirror

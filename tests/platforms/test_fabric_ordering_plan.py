@@ -10,7 +10,7 @@ import pytest
 from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.destructive_changes import is_harmless
+from bevel_tui.plan.decide.gate.destructive_changes import is_harmless
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.fabric.history import plan_changes

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.backup.backup_file import Backup, SavedVolume
-from bevel_tui.plan.decide.replaced_clusters import SourceCluster
+from bevel_tui.plan.decide.moves.replaced_clusters import SourceCluster
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.cluster_identities import Home
 from bevel_tui.plan.observed.data_origins import DataOrigin, read_origins

@@ -12,7 +12,7 @@ from dataclasses import replace
 from bevel_tui.backup.backup_file import Backup, SavedVolume
 from bevel_tui.backup.decide.completeness import unsaved_volumes
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide.second_ledger import OLDER_VOLUME
+from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject

@@ -25,10 +25,10 @@ from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import make_sentence
-from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_domain import refuse_restore_to_other_domain
-from bevel_tui.plan.decide.old_nodes import OldCluster, check_old_cluster, describe_silent_cluster
-from bevel_tui.plan.decide.replaced_clusters import select_other_sites
+from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.moves.old_nodes import OldCluster, check_old_cluster, describe_silent_cluster
+from bevel_tui.plan.decide.moves.replaced_clusters import select_other_sites
 from bevel_tui.plan.observed import cluster_identities, fingerprints, stored_records
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each
 from bevel_tui.plan.observed.site_search import SiteSearch

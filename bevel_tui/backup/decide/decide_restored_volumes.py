@@ -22,9 +22,9 @@ from bevel_tui.backup.decide.stale_copies import can_fill, is_restored_from, lis
 from bevel_tui.diagnosis.preflight.storage import DEFAULT_CLASS
 from bevel_tui.network.model import Network
 from bevel_tui.operations.object_parts import select_fields
-from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.decide.planned_pods import find_planned_pod
-from bevel_tui.plan.decide.pull_secrets import list_missing_pull_secrets
+from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.volumes.planned_pods import find_planned_pod
+from bevel_tui.plan.decide.volumes.pull_secrets import list_missing_pull_secrets
 from bevel_tui.plan.observed.data_origins import is_usable, list_mounted_claims
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each
 from bevel_tui.plan.observed.stored_positions import can_record_positions

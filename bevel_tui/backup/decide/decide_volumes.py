@@ -17,7 +17,7 @@ from bevel_tui.kubernetes_objects.argocd import get_argocd_application
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.pull_secrets import list_missing_pull_secrets
+from bevel_tui.plan.decide.volumes.pull_secrets import list_missing_pull_secrets
 from bevel_tui.plan.observed import data_origins, volume_marks
 from bevel_tui.plan.observed.data_origins import DataOrigin
 from bevel_tui.plan.observed.installed_values import FLUX_NAME

@@ -10,8 +10,8 @@ from datetime import UTC, datetime
 from bevel_tui.backup.backup_file import Backup
 from bevel_tui.network.model import Organization
 from bevel_tui.operations.object_parts import select_fields
-from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.decide.placement_rules import describe_outdated_source
+from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.moves.placement_rules import describe_outdated_source
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.cluster_identities import MOVED_TO, format_successor
 from bevel_tui.plan.observed.data_origins import RESTORED_FROM

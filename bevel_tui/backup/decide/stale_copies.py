@@ -16,8 +16,8 @@ from bevel_tui.backup.decide.backup_source import (
     list_volume_origins,
     read_saved_records,
 )
-from bevel_tui.plan.decide.placement_rules import describe_cluster_problem, format_cleanup_command
-from bevel_tui.plan.decide.second_ledger import OLDER_VOLUME
+from bevel_tui.plan.decide.moves.placement_rules import describe_cluster_problem, format_cleanup_command
+from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed import data_origins, fingerprints
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.observed.placement import NetworkSite

@@ -22,7 +22,7 @@ from bevel_tui.clusters.state.recorded_state_store import read_history
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
-from bevel_tui.plan.decide.placement_rules import explain_outsiders
+from bevel_tui.plan.decide.moves.placement_rules import explain_outsiders
 from bevel_tui.plan.observed import cluster_identities
 from bevel_tui.plan.observed.placement import NetworkSite, is_self_contained, select_named_sites, select_sites
 from bevel_tui.plan.observed.stored_records import (

@@ -9,9 +9,9 @@ from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_steps
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
-from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.decision import list_available_corrections, may_change, pair_releases
+from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.moves.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
 from bevel_tui.platforms.registry import platform

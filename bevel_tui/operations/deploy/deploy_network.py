@@ -22,10 +22,10 @@ from bevel_tui.operations.deploy.present_clusters import connect_present
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.step_tools import StepTools, has_unset_or_special_secrets, resolve_secrets
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.decide.auto_domains import find_undecided
 from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.decision import list_unsettled
+from bevel_tui.plan.decide.gateways.auto_domains import find_undecided
 from bevel_tui.plan.decide.proposal import Proposal
 
 

@@ -22,11 +22,11 @@ from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import DONE
-from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.consent import require_consent
+from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.removal_listing import describe_removal, list_removals
-from bevel_tui.plan.decide.removals import list_installed_releases, records_id
+from bevel_tui.plan.decide.removals.decide_removals import list_installed_releases, records_id
+from bevel_tui.plan.decide.removals.removal_listing import describe_removal, list_removals
 from bevel_tui.plan.observed.observed_state import select_each
 from bevel_tui.plan.removal_order import cluster_of, removal_needs, removal_order
 from bevel_tui.plan.step_queries import select_releases

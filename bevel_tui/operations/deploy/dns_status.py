@@ -19,7 +19,7 @@ from bevel_tui.operations.deploy.dns.dns_step import find_dns_obstacle, name_ser
 from bevel_tui.operations.deploy.propose import make_command, make_proposal
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.auto_domains import find_undecided
+from bevel_tui.plan.decide.gateways.auto_domains import find_undecided
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.deployed_domains import apply_deployed_domains
 from bevel_tui.plan.step_queries import get_gateway_of

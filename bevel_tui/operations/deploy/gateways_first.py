@@ -19,9 +19,9 @@ from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, Task, skip_for
-from bevel_tui.plan.decide import auto_domains
-from bevel_tui.plan.decide.auto_domains import select_gateway_steps
 from bevel_tui.plan.decide.decision import may_change
+from bevel_tui.plan.decide.gateways import auto_domains
+from bevel_tui.plan.decide.gateways.auto_domains import select_gateway_steps
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.steps import Step
 from bevel_tui.tasks import gather_all

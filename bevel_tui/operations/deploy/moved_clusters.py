@@ -11,11 +11,11 @@ from typing import TYPE_CHECKING
 from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.operation import connect_cluster
 from bevel_tui.clusters.search_sites import list_site_readers
-from bevel_tui.plan.decide.old_nodes import OldCluster
-from bevel_tui.plan.decide.placement_rules import (
+from bevel_tui.plan.decide.moves.old_nodes import OldCluster
+from bevel_tui.plan.decide.moves.placement_rules import (
     format_cleanup_command,
 )
-from bevel_tui.plan.decide.replaced_clusters import find_moves
+from bevel_tui.plan.decide.moves.replaced_clusters import find_moves
 from bevel_tui.plan.observed.cluster_identities import MOVED_TO, Home, format_successor
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref

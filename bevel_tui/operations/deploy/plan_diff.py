@@ -31,19 +31,19 @@ from bevel_tui.plan.change_list.downtime import avoids_downtime
 from bevel_tui.plan.change_list.preset_rows import list_secret_values
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.corrections import AvailableCorrection
-from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.consent import describe_shown
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.decision import Action, Decision, list_available_corrections, may_change
-from bevel_tui.plan.decide.destructive_changes import is_harmless, starts_new_ledger
 from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects
-from bevel_tui.plan.decide.gate_table import Refusal
+from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.gate.destructive_changes import is_harmless, starts_new_ledger
+from bevel_tui.plan.decide.gate.gate_table import Refusal
+from bevel_tui.plan.decide.moves.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.obstacle import format_obstacle
 from bevel_tui.plan.decide.option_effects import OPTION_KEPT
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.removal_listing import list_removals
+from bevel_tui.plan.decide.removals.removal_listing import list_removals
 from bevel_tui.plan.decide.steps import external_dns_credentials
 from bevel_tui.plan.decide.steps.secret_variables import STAMP_VARIABLE
 from bevel_tui.plan.graph import Plan

@@ -18,8 +18,8 @@ from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.plan_readers import list_readers
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.build import refuse_invalid_preset
-from bevel_tui.plan.decide.auto_domains import require_domains
 from bevel_tui.plan.decide.decide import decide
+from bevel_tui.plan.decide.gateways.auto_domains import require_domains
 from bevel_tui.plan.decide.network_state import describe_as_checks
 from bevel_tui.plan.decide.proposal import Command, CommandName, Planner, Proposal, Scope
 from bevel_tui.plan.graph import Plan

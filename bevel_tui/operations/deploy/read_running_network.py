@@ -21,7 +21,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.operations.connections import open_clusters
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide import auto_domains
+from bevel_tui.plan.decide.gateways import auto_domains
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.recorded_state_loader import load_recorded_state
 from bevel_tui.plan.ownership import list_own_clusters

@@ -1,4 +1,4 @@
-"""Copy chains between the volumes of stopped nodes, as `plan.decide.equal_copies` has decided.
+"""Copy chains between the volumes of stopped nodes, as `plan.decide.start_rules.equal_copies` has decided.
 
 The data passes through this machine's memory, so the volumes can be in different namespaces and clusters. The target
 keeps its files until the new ones are complete, unless its volume has no room for both. In that case they are deleted
@@ -30,9 +30,9 @@ from bevel_tui.operations.volumes.volume_pod import (
     name_staging_directory,
     run_volume_pod,
 )
-from bevel_tui.plan.decide.equal_copies import ChainTransfer, StoredCopy
-from bevel_tui.plan.decide.planned_pods import find_planned_pod
-from bevel_tui.plan.decide.pull_secrets import list_pull_secrets
+from bevel_tui.plan.decide.start_rules.equal_copies import ChainTransfer, StoredCopy
+from bevel_tui.plan.decide.volumes.planned_pods import find_planned_pod
+from bevel_tui.plan.decide.volumes.pull_secrets import list_pull_secrets
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.platforms.common.chain_files import ChainFiles, ChainPosition
 from bevel_tui.records.errors import BevelError, Code

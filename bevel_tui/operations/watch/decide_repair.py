@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from bevel_tui.clusters.kube.guarded_client import is_irreplaceable
 from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState, Question, apply_to_each
 from bevel_tui.platforms.registry import PLATFORMS

@@ -18,9 +18,9 @@ from bevel_tui.plan.change_list.edit_steps import trace_edits
 from bevel_tui.plan.change_list.pending_work import PendingWork
 from bevel_tui.plan.change_list.preset_rows import PresetEdit, list_ledger_entries
 from bevel_tui.plan.change_list.revocation_rows import list_revocation_rows
-from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.decision import NOTHING, pair_releases
-from bevel_tui.plan.decide.destructive_changes import is_harmless
+from bevel_tui.plan.decide.gate.destructive_changes import is_harmless
+from bevel_tui.plan.decide.moves.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.unapplied_changes import has_changed

@@ -14,34 +14,31 @@ from dataclasses import replace
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.list_order import locate_in_preset
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide import (
-    cluster_rules,
-    loss_gate,
-    network_state,
-    remaining_organizations,
-    removals,
-)
+from bevel_tui.plan.decide import network_state
 from bevel_tui.plan.decide.absence.needed_organizations import leave_out_absent
 from bevel_tui.plan.decide.absence.received_steps import omit_pending_changes
-from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.departures.review_departures import review_departures
-from bevel_tui.plan.decide.dropped_nodes import warn_about_dropped_nodes
 from bevel_tui.plan.decide.final_plan import plan_command
-from bevel_tui.plan.decide.forked_ledger import list_additions_to_forks
-from bevel_tui.plan.decide.gateway_startup import correct_stuck_gateways
-from bevel_tui.plan.decide.joined_validators import list_replaced_validators
-from bevel_tui.plan.decide.listener_names import name_listeners
-from bevel_tui.plan.decide.lost_redundancy import warn_about_critical_clusters
-from bevel_tui.plan.decide.move_rules import check_moves
+from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.gateways.gateway_startup import correct_stuck_gateways
+from bevel_tui.plan.decide.gateways.listener_names import name_listeners
+from bevel_tui.plan.decide.moves import cluster_rules
+from bevel_tui.plan.decide.moves.cluster_rules import list_wrong_clusters
+from bevel_tui.plan.decide.moves.move_rules import check_moves
 from bevel_tui.plan.decide.neighbours.share_clusters import share_clusters
 from bevel_tui.plan.decide.option_effects import add_option_effects
 from bevel_tui.plan.decide.proposal import Command, Proposal
-from bevel_tui.plan.decide.removals import describe_staying_releases
-from bevel_tui.plan.decide.root_owned_volumes import warn_about_root_owned_volumes
+from bevel_tui.plan.decide.recovery.forked_ledger import list_additions_to_forks
+from bevel_tui.plan.decide.removals import decide_removals, remaining_organizations
+from bevel_tui.plan.decide.removals.decide_removals import describe_staying_releases
+from bevel_tui.plan.decide.removals.dropped_nodes import warn_about_dropped_nodes
+from bevel_tui.plan.decide.removals.joined_validators import list_replaced_validators
+from bevel_tui.plan.decide.removals.lost_redundancy import warn_about_critical_clusters
+from bevel_tui.plan.decide.removals.unknown_voters import list_unverified_removals
+from bevel_tui.plan.decide.removals.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.decide.single_node_clusters import relax_budgets
 from bevel_tui.plan.decide.steps.stopped_peers import check_stopped_peers
-from bevel_tui.plan.decide.unknown_voters import list_unverified_removals
-from bevel_tui.plan.decide.unrecorded_nodes import list_forgotten_nodes
+from bevel_tui.plan.decide.volumes.root_owned_volumes import warn_about_root_owned_volumes
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.deployed_domains import apply_deployed_domains
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState
@@ -114,7 +111,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
     proposal = replace(
         proposal, effects=(*proposal.effects, *remaining_organizations.warn_about_stopped_services(proposal))
     )
-    present = removals.select_present(proposal, proposal.removals.steps, purge=True)
+    present = decide_removals.select_present(proposal, proposal.removals.steps, purge=True)
     proposal = replace(proposal, effects=(*proposal.effects, *list_unverified_removals(proposal, present)))
     proposal = replace(proposal, effects=(*proposal.effects, *list_replaced_validators(proposal)))
     proposal = replace(proposal, effects=(*proposal.effects, *warn_about_dropped_nodes(proposal, present)))
@@ -125,7 +122,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
         *network_state.list_state_effects(proposal),
         Effect(action="use-data", steps=tuple(step.id for step in proposal.plan.steps)),
         *proposal.effects,
-        *removals.list_for_deployment(proposal, present),
+        *decide_removals.list_for_deployment(proposal, present),
         *remaining_organizations.list_partial_changes(proposal),
         *list_forgotten_nodes(proposal),
         *list_additions_to_forks(proposal),
@@ -152,16 +149,16 @@ def _is_existing(running: ObservedState, step: Step) -> bool:
 
 
 def _decide_destroy(proposal: Proposal) -> Proposal:
-    present = removals.select_present(proposal, removal_order(proposal.all_steps), purge=proposal.command.purge)
+    present = decide_removals.select_present(proposal, removal_order(proposal.all_steps), purge=proposal.command.purge)
     other_ledger = cluster_rules.list_other_ledger(proposal)
     if other_ledger:
         return proposal.evaluate(other_ledger)
     effects = (
-        *removals.warn_about_unlisted_organizations(proposal, present),
+        *decide_removals.warn_about_unlisted_organizations(proposal, present),
         *remaining_organizations.list_departure_effects(proposal),
     )
     proposal = _apply_loss_gate(
-        replace(proposal, effects=effects), [*effects, *removals.list_for_destroy(proposal, present)]
+        replace(proposal, effects=effects), [*effects, *decide_removals.list_for_destroy(proposal, present)]
     )
     shared_ids = loss_gate.list_kept_steps(proposal.refusals, ["share"])
     proposal = replace(proposal, removed=tuple(step for step in present if step.id not in shared_ids))

@@ -8,9 +8,9 @@ from dataclasses import replace
 from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.plan.decide.absence.missing_nodes import check_missing_nodes, exempt_running_nodes
 from bevel_tui.plan.decide.absence.needed_organizations import require_step_needs, require_useful_run
-from bevel_tui.plan.decide.auto_domains import check_missing_addresses
 from bevel_tui.plan.decide.effects.step_effects import add_step_effects
-from bevel_tui.plan.decide.node_ports import check_gateway_node_ports
+from bevel_tui.plan.decide.gateways.auto_domains import check_missing_addresses
+from bevel_tui.plan.decide.gateways.node_ports import check_gateway_node_ports
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.admission import check_admission
 from bevel_tui.plan.decide.steps.catching_up_peers import list_catch_up_repairs, plan_catch_ups
@@ -23,7 +23,7 @@ from bevel_tui.plan.decide.steps.permissions import check_deploy_permissions
 from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
 from bevel_tui.plan.decide.steps.revocations import plan_revocations
 from bevel_tui.plan.decide.steps.step_actions import add_decisions
-from bevel_tui.plan.decide.storage_formats import check_storage_formats
+from bevel_tui.plan.decide.volumes.storage_formats import check_storage_formats
 from bevel_tui.plan.observed.observed_state import NotObserved
 from bevel_tui.records.events import Notice
 

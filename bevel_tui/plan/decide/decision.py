@@ -8,9 +8,9 @@ from typing import Literal
 
 from bevel_tui.charts.located_chart import LocatedChart
 from bevel_tui.plan.corrections import AvailableCorrection, group_corrections
-from bevel_tui.plan.decide.equal_copies import ChainTransfer
 from bevel_tui.plan.decide.repair_table import Repair
-from bevel_tui.plan.decide.start_verdict import LedgerCopy, StartVerdict
+from bevel_tui.plan.decide.start_rules.equal_copies import ChainTransfer
+from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, StartVerdict
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Correction, ReleaseStep, Step

@@ -20,14 +20,16 @@ from bevel_tui.network.outside_validators import check_rule_changes, is_rule_cha
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.plan.build import refuse_new_network
-from bevel_tui.plan.decide import auto_domains, cluster_rules, lost_keys
 from bevel_tui.plan.decide.absence.missed_changes import find_last_states, restore_last_steps
-from bevel_tui.plan.decide.destructive_changes import list_moved, starts_new_ledger
-from bevel_tui.plan.decide.dropped_nodes import find_uninstalled_nodes
+from bevel_tui.plan.decide.gate.destructive_changes import list_moved, starts_new_ledger
+from bevel_tui.plan.decide.gateways import auto_domains
+from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
+from bevel_tui.plan.decide.keys import lost_keys
+from bevel_tui.plan.decide.moves import cluster_rules
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps, list_added_steps
-from bevel_tui.plan.decide.other_networks import find_other_networks
 from bevel_tui.plan.decide.proposal import Command, Proposal
-from bevel_tui.plan.decide.second_ledger import list_lost_channels
+from bevel_tui.plan.decide.recovery.second_ledger import list_lost_channels
+from bevel_tui.plan.decide.removals.dropped_nodes import find_uninstalled_nodes
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import stored_records

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bevel_tui.plan.decide.destructive_changes import starts_new_ledger
-from bevel_tui.plan.decide.lost_keys import is_deployed
+from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
+from bevel_tui.plan.decide.keys.lost_keys import is_deployed
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.option_collisions import OptionCollision, find_collisions
 from bevel_tui.plan.step_queries import select_releases

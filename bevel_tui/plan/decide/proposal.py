@@ -13,12 +13,12 @@ from bevel_tui.network.node_effects import NodeChange
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.decide.absence_errors import explain_absence
 from bevel_tui.plan.decide.decision import Decision, ReturningNodes
-from bevel_tui.plan.decide.gate_table import Refusal
+from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.gate.absence_errors import explain_absence
+from bevel_tui.plan.decide.gate.gate_table import Refusal
+from bevel_tui.plan.decide.neighbour_networks import OtherNetworks
 from bevel_tui.plan.decide.obsolete_releases import PREFIX, RemovalSteps, list_added_steps
-from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.catch_up_records import CatchUp
 from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState

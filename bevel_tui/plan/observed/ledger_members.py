@@ -2,7 +2,7 @@
 
 The records only reflect what deployments have done. Later actions by administrators, such as voting in a validator, are
 only visible on the ledger. If its nodes are unreachable, the query raises `NoAnswer` and the rules fall back to the
-records, unless `plan.decide.unknown_voters` objects.
+records, unless `plan.decide.removals.unknown_voters` objects.
 """
 
 from __future__ import annotations

@@ -13,7 +13,7 @@ from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.guarded_driver import require_permits
 from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.operations.watch.decide_repair import describe_helm_rollback
-from bevel_tui.plan.decide.loss_gate import issue_permit
+from bevel_tui.plan.decide.gate.loss_gate import issue_permit
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef

@@ -15,7 +15,7 @@ from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decision import Action, Decision
-from bevel_tui.plan.decide.shared_gateways import OtherNetworks
+from bevel_tui.plan.decide.neighbour_networks import OtherNetworks
 from bevel_tui.plan.decide.steps.adopted_release_values import decide_adopted_release, with_values
 from bevel_tui.plan.decide.steps.object_actions import _is_handoff_unnecessary
 from bevel_tui.plan.observed.installed_values import RevisionValues

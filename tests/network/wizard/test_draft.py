@@ -14,7 +14,8 @@ from bevel_tui.network.wizard import choices as platforms
 from bevel_tui.network.wizard import questions as sections
 from bevel_tui.network.wizard.answers import SWITCH, Draft
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.shared_gateways import Neighbour, OtherNetworks, join_shared_releases
+from bevel_tui.plan.decide.gateways.shared_gateways import join_shared_releases
+from bevel_tui.plan.decide.neighbour_networks import Neighbour, OtherNetworks
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.steps import Step
 from bevel_tui.records.survey import FoundGateway, SurveyRow

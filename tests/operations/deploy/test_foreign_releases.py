@@ -13,8 +13,8 @@ import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui.clusters.helm.driver import HelmOperation
-from bevel_tui.plan.decide.removals import is_removable
-from bevel_tui.plan.decide.shared_gateways import OtherNetworks
+from bevel_tui.plan.decide.neighbour_networks import OtherNetworks
+from bevel_tui.plan.decide.removals.decide_removals import is_removable
 from bevel_tui.plan.decide.steps.gitops_releases import ManagingTool, describe_gitops_releases
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.records.labels import NETWORK, TAKEN_OVER

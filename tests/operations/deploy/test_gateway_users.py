@@ -11,7 +11,7 @@ from bevel_tui import api
 from bevel_tui.clusters.connect_clusters import connect_client
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
-from bevel_tui.plan.decide.gateway_users import list_foreign_routes
+from bevel_tui.plan.decide.gateways.gateway_users import list_foreign_routes
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.process import ClusterSpec, serve

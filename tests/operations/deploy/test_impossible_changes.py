@@ -2,7 +2,7 @@
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import RecordedState
-from bevel_tui.plan.decide.loss_gate import evaluate
+from bevel_tui.plan.decide.gate.loss_gate import evaluate
 from tests.network.documents import BESU, network
 
 

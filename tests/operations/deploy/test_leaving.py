@@ -11,8 +11,8 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import parse
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.destructive_changes import describe_deletions, is_harmless, starts_new_ledger
-from bevel_tui.plan.decide.loss_gate import enforce, evaluate
+from bevel_tui.plan.decide.gate.destructive_changes import describe_deletions, is_harmless, starts_new_ledger
+from bevel_tui.plan.decide.gate.loss_gate import enforce, evaluate
 from bevel_tui.plan.decide.obsolete_releases import PREFIX, find_removal_steps
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code

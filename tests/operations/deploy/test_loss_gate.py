@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.plan.decide.gate_table import Cost, GateRule, Refusal, load_rules
-from bevel_tui.plan.decide.loss_gate import evaluate, issue_permit, make_error
+from bevel_tui.plan.decide.gate.gate_table import Cost, GateRule, Refusal, load_rules
+from bevel_tui.plan.decide.gate.loss_gate import evaluate, issue_permit, make_error
 from bevel_tui.plan.observed.fingerprints import contradicts, take_fingerprint
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError

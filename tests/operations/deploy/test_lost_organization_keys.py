@@ -12,8 +12,8 @@ from bevel_tui.clusters.observe import observe
 from bevel_tui.network.history import RecordedState
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decide import decide
-from bevel_tui.plan.decide.loss_gate import evaluate, make_error
-from bevel_tui.plan.decide.lost_keys import mark_listed
+from bevel_tui.plan.decide.gate.loss_gate import evaluate, make_error
+from bevel_tui.plan.decide.keys.lost_keys import mark_listed
 from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.steps import ReleaseStep

@@ -21,7 +21,7 @@ from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.state import inventory
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.plan_diff import preview_deployment
-from bevel_tui.plan.decide.lost_keys import is_deployed
+from bevel_tui.plan.decide.keys.lost_keys import is_deployed
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS
 from bevel_tui.records.labels import DIGEST

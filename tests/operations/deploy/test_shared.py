@@ -15,14 +15,13 @@ from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import load, parse
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.decide.shared_gateways import (
-    Neighbour,
-    OtherNetworks,
+from bevel_tui.plan.decide.gateways.shared_gateways import (
     join_shared_releases,
     merge_ports_and_names,
     refuse_shared_domains,
     refuse_unenforced_ranges,
 )
+from bevel_tui.plan.decide.neighbour_networks import Neighbour, OtherNetworks
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import AddressStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 

@@ -15,8 +15,8 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.change_list.preset_rows import list_secret_values
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.decide.decision import Decision
-from bevel_tui.plan.decide.lost_redundancy import warn_about_critical_clusters
 from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.removals.lost_redundancy import warn_about_critical_clusters
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.plan.unapplied_changes import has_changed

@@ -24,7 +24,7 @@ from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.plan.confirmations import identify_outcome, name_confirmed_outcome
-from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.recorded_state_loader import list_genesis_names
 from bevel_tui.plan.ownership import awaited_steps, facts_of, list_required_clusters, owners_of

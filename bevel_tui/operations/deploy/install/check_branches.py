@@ -1,6 +1,6 @@
 """Compare the ledger's nodes once more before a new node is installed.
 
-`plan.decide.forked_ledger` cannot ask a stopped node, but the run may start it. If that node is on another branch, the new
+`plan.decide.recovery.forked_ledger` cannot ask a stopped node, but the run may start it. If that node is on another branch, the new
 node could download the wrong blocks from it.
 """
 
@@ -16,7 +16,7 @@ from bevel_tui.network.ledger_forks import find_divergences
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
-from bevel_tui.plan.decide.destructive_changes import starts_new_ledger
+from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.observed.questions import ComparedBlocks, NewestBlocks
 from bevel_tui.plan.step_queries import add_dependent_ids, map_needs
 from bevel_tui.platforms.common.quorums import LedgerNode

@@ -17,7 +17,7 @@ from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.exec_streams import CommandFailed, retry_if_cut
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.plan.decide.reissued_certificates import list_reissued
+from bevel_tui.plan.decide.keys.reissued_certificates import list_reissued
 from bevel_tui.plan.decide.steps.lost_objects import (
     DerivedObject,
     find_copied_objects,

@@ -27,8 +27,9 @@ from bevel_tui.operations.deploy.install.wait_until_ready import STOPPED_WAIT, R
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
 from bevel_tui.operations.deploy.run.wait_for_nodes import follow_nodes, plan_job_wait
-from bevel_tui.plan.decide import gateway_users, loss_gate
 from bevel_tui.plan.decide.decision import Decision
+from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.gateways import gateway_users
 from bevel_tui.plan.decide.repair_table import TABLE, hooks_of
 from bevel_tui.plan.observed.node_roles import find_consensus_container, find_endorser, list_consensus_sets
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each

@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterator, Mapping
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.unplanned_steps import report_as_step
-from bevel_tui.plan.decide.equal_copies import StoredCopy
-from bevel_tui.plan.decide.ledger_copies import CATCHING_UP, REWOUND_TO, list_ledger_claims
+from bevel_tui.plan.decide.recovery.ledger_copies import CATCHING_UP, REWOUND_TO, list_ledger_claims
+from bevel_tui.plan.decide.start_rules.equal_copies import StoredCopy
 from bevel_tui.records.events import Notice
 
 

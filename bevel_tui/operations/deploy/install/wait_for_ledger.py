@@ -19,8 +19,8 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.operations.deploy.run.wait_for_nodes import choose_stall_time, report_progress
 from bevel_tui.plan.decide.decision import LedgerWait
-from bevel_tui.plan.decide.second_ledger import OLDER_VOLUME
-from bevel_tui.plan.decide.start_verdict import LedgerCopy
+from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
+from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.plan.step_queries import select_releases

@@ -1,6 +1,6 @@
 """Wait until the ledger commits a block without the validators that have lost data.
 
-This is the only evidence about validators that we may not ask (see `plan.decide.recovery.bft_rule`). A rising height is
+This is the only evidence about validators that we may not ask (see `plan.decide.start_rules.bft_rule`). A rising height is
 not enough, because a node may be downloading old blocks. A recent block is not enough either, because the chain may
 have stopped since. So a node must have a recent block, and then get a newer one.
 """
@@ -16,7 +16,7 @@ from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.decision import LedgerWait
-from bevel_tui.plan.decide.second_ledger import OLDER_VOLUME
+from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import Code

@@ -32,8 +32,8 @@ from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.operations.deploy.run.wait_for_nodes import is_ledger_new, wait_until_caught_up
+from bevel_tui.plan.decide.keys.reissued_certificates import REISSUED
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.reissued_certificates import REISSUED
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult

@@ -21,9 +21,9 @@ from bevel_tui.operations.deploy.recording import mark_volumes
 from bevel_tui.operations.deploy.run.network_records import FoundingRecord, make_founding_document, write_records
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.absence.needed_organizations import can_change_records
-from bevel_tui.plan.decide.lost_keys import has_keys
+from bevel_tui.plan.decide.keys.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.removals import list_home_clusters
+from bevel_tui.plan.decide.removals.decide_removals import list_home_clusters
 from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, pair_each, select_each
 from bevel_tui.plan.observed.recorded_state_loader import has_created_genesis, list_genesis_names, update_step_progress

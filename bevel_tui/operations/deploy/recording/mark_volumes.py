@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.plan.decide.storage_formats import index_completed_releases
+from bevel_tui.plan.decide.volumes.storage_formats import index_completed_releases
 from bevel_tui.plan.observed import stored_positions, volume_formats, volume_marks
 from bevel_tui.plan.observed.data_origins import IDLE_SINCE
 from bevel_tui.plan.observed.node_volumes import (

@@ -35,7 +35,7 @@ from bevel_tui.operations.deploy.install.terminating_objects import list_deleted
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.step_tools import describe_operation
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
-from bevel_tui.plan.decide.removals import (
+from bevel_tui.plan.decide.removals.decide_removals import (
     InstalledReleases,
     find_managing_tool,
     is_removable,

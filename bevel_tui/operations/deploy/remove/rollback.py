@@ -19,8 +19,9 @@ from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records, 
 from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.plan.decide import loss_gate, removals
+from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.decide.removals import decide_removals
 from bevel_tui.plan.removal_order import removal_needs, removal_order
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice, RollbackStarted
@@ -65,7 +66,7 @@ async def _issue_permit(run: Run, steps: tuple[Step, ...]) -> Permit:
     inherited = {PREFIX + name for name in run.progress.inherited}
     founded = {name for name, stored in run.proposal.running.records.items() if stored.founding}
     changes = await run.evaluate(
-        lambda now: removals.list_for_rollback(replace(run.proposal, running=now), steps, inherited, founded)
+        lambda now: decide_removals.list_for_rollback(replace(run.proposal, running=now), steps, inherited, founded)
     )
     for text in loss_gate.describe_kept(loss_gate.evaluate(changes)):
         run.warn(text)

@@ -13,8 +13,8 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.api_errors import suppress_status
 from bevel_tui.clusters.state.lease import list_holding_networks
 from bevel_tui.operations.connections import explain_api_errors
+from bevel_tui.plan.decide.neighbour_networks import EDGE
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.shared_gateways import EDGE
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.errors import BevelError, Code

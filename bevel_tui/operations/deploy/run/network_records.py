@@ -11,7 +11,7 @@ from bevel_tui.network.history import RecordedState
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.removals import list_home_clusters, records_id
+from bevel_tui.plan.decide.removals.decide_removals import list_home_clusters, records_id
 from bevel_tui.plan.observed import cluster_identities, operators
 from bevel_tui.plan.observed.fingerprints import Fingerprint
 from bevel_tui.records.labels import HOME

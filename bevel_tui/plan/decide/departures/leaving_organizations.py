@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 from bevel_tui.network.model import Organization
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.removals import list_for_deployment
+from bevel_tui.plan.decide.removals.decide_removals import list_for_deployment
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect

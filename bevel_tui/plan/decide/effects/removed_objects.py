@@ -7,12 +7,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.effects.applied_objects import is_uninstalled, read_release_object
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, order_by_cluster
 from bevel_tui.plan.decide.effects.object_effects import list_object_effects
+from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.removals import find_managing_tool
+from bevel_tui.plan.decide.removals.decide_removals import find_managing_tool
 from bevel_tui.plan.decide.steps.manual_changes import locate_object, read_manifest
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each, collect_each, select_each

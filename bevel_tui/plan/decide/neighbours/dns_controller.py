@@ -10,8 +10,8 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from bevel_tui.network.model import ExternalDns
+from bevel_tui.plan.decide.neighbour_networks import Neighbour, is_dns_controller, serves_domain
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.shared_gateways import Neighbour, is_dns_controller, serves_domain
 from bevel_tui.plan.observed.questions import ReleaseValues
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.errors import BevelError, Code

@@ -1,1 +1,1 @@
-"""The rules that prevent a second ledger: `raft_rule` for Fabric's orderers, and `bft_rule` for the other ledgers."""
+"""Bring back nodes that have lost their data, without starting a second ledger. `start_rules` has the verdicts."""

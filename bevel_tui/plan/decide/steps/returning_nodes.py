@@ -12,7 +12,6 @@ from collections.abc import Container, Sequence
 from dataclasses import replace
 
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
-from bevel_tui.plan.decide import second_ledger
 from bevel_tui.plan.decide.decision import (
     LedgerWait,
     LostResults,
@@ -20,15 +19,16 @@ from bevel_tui.plan.decide.decision import (
     ReturningNodes,
     pair_releases,
 )
-from bevel_tui.plan.decide.ledger_copies import (
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.recovery import second_ledger
+from bevel_tui.plan.decide.recovery.ledger_copies import (
     CATCHING_UP,
     REWOUND_TO,
     list_join_steps,
     list_ledger_claims,
     read_completion_times,
 )
-from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.start_verdict import LedgerCopy, StartStage, StartVerdict
+from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, StartStage, StartVerdict
 from bevel_tui.plan.decide.steps.lost_objects import find_lost_results
 from bevel_tui.plan.observed.node_roles import (
     find_consensus_container,

@@ -10,7 +10,7 @@ from functools import partial
 from bevel_tui.charts.located_chart import LocatedChart
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness, has_readiness_rule, is_being_deleted, is_complete
 from bevel_tui.plan.decide.decision import NOTHING, Decision
-from bevel_tui.plan.decide.lost_keys import is_failed_genesis
+from bevel_tui.plan.decide.keys.lost_keys import is_failed_genesis
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import RERUN_GENESIS, RERUN_JOB, TABLE, Situation, find_situation, hooks_of
 from bevel_tui.plan.decide.steps import foreign_releases

@@ -10,7 +10,7 @@ from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.plan.decide.destructive_changes import describe_deletions, is_harmless, starts_new_ledger
+from bevel_tui.plan.decide.gate.destructive_changes import describe_deletions, is_harmless, starts_new_ledger
 from bevel_tui.plan.decide.obsolete_releases import find_removal_steps
 from bevel_tui.plan.decide.option_effects import add_option_effects
 from bevel_tui.plan.decide.proposal import Proposal

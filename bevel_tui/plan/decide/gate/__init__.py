@@ -1,0 +1,1 @@
+"""The one table of refusals, and the gate through which every irreversible change passes."""

@@ -1,0 +1,133 @@
+"""Check that the nodes in a replaced cluster are stopped, because two nodes must never run with the same keys.
+
+A node is stopped only if it has no pod and nothing will create one. Readiness is irrelevant: a pending or crashing pod
+can recover at any time. `restore`, `deploy`, `status` and `cleanup` all use this rule.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass
+
+from bevel_tui.plan.decide.moves.placement_rules import describe_cluster_problem
+from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState, collect_each
+from bevel_tui.plan.observed.placement import NetworkSite
+from bevel_tui.plan.observed.site_search import TIMEOUT_SECONDS, SearchedSite, SiteContents
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.labels import STOPPED
+from bevel_tui.records.objects import Pod, Workload
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl, quoted
+
+#: the ``--allow-destructive`` value with which the user confirms that the old nodes are down and will stay down
+OLD_NODES = "old-nodes"
+#: a label on the pods of a StatefulSet, which they keep if they are orphaned
+_POD_NAME = "statefulset.kubernetes.io/pod-name"
+
+
+@dataclass(frozen=True, slots=True)
+class OldCluster:
+    """A cluster that may hold nodes with the network's keys. `name` is the cluster's name in the preset."""
+
+    name: str
+    found: SearchedSite
+    namespaces: tuple[str, ...]
+    timeout: float = TIMEOUT_SECONDS
+
+    @property
+    def site(self) -> NetworkSite:
+        """The cluster's context, UID and records."""
+        return self.found.site
+
+    def observe(self, observed: ObservedState) -> ObservedState:
+        """Return the observed state of the namespaces. Raise BevelError if the cluster cannot be read."""
+        site = self.site
+        if self.found.error is not None:
+            raise self.found.error
+        question = SiteContents(self.name, site.context, site.kubeconfig, self.namespaces, timeout=self.timeout)
+        return observed.answer(question)
+
+
+def check_old_cluster(observed: ObservedState, old: OldCluster) -> list[Effect]:
+    """Return an effect unless the old cluster's nodes are known to be stopped."""
+    try:
+        return list_unstopped_nodes(old.observe(observed), old.site, old.namespaces)
+    except BevelError as error:
+        context = quoted(old.site.context)
+        problem = f"bevel-tui cannot check whether the nodes in context {context} are stopped."
+        remedy = (
+            f"Get read access to context {context}, then run the command again. If you have made sure that its nodes "
+            f"are stopped and will stay stopped, add: --allow-destructive {OLD_NODES}"
+        )
+        return [describe_cluster_problem(old.name, problem, error.message, remedy, OLD_NODES)]
+
+
+def list_unstopped_nodes(
+    observed: ObservedState, site: NetworkSite, namespaces: Iterable[str], foreign: Collection[ObjectRef] = ()
+) -> list[Effect]:
+    """Return an effect if any StatefulSet in these namespaces of the only cluster of `observed` is not stopped.
+
+    The `foreign` StatefulSets belong to other networks. Raise BevelError if the nodes cannot be read.
+    """
+    (cluster,) = observed.clusters
+    views = [observed.namespace(cluster, name) for name in dict.fromkeys(namespaces)]
+    workloads = collect_each(lambda view: view.stateful_sets, views)
+    own = [workload for workload in workloads if workload.ref not in foreign]
+    return list_scaled_up(cluster, site, own) or _list_remaining_pods(site, views, foreign)
+
+
+def describe_silent_cluster(cluster: str) -> str:
+    """Return the warning for a recovery that continues without a response from the old cluster."""
+    return (
+        f"The original cluster {cluster} is not responding or is not in the kubeconfig, so bevel-tui cannot "
+        "check that its nodes are stopped or that the backup has their newest data. Never run two nodes with the same keys."
+    )
+
+
+def list_scaled_up(cluster: str, site: NetworkSite, workloads: Sequence[Workload]) -> list[Effect]:
+    """Return an effect if any of an old cluster's `workloads` has or will get a pod."""
+    nodes = []
+    commands = []
+    for namespace in dict.fromkeys(workload.namespace for workload in workloads):
+        inside = [workload for workload in workloads if workload.namespace == namespace]
+        prefix = kubectl(site.context, namespace, kubeconfig=site.kubeconfig)
+        scaled_up = [workload.name for workload in inside if workload.replicas]
+        if scaled_up:
+            commands.append(f"{prefix} scale --replicas=0 statefulset {' '.join(scaled_up)}")
+        # the next backup starts the nodes that an interrupted backup has stopped
+        paused = [workload.name for workload in inside if STOPPED in workload.labels]
+        if paused:
+            commands.append(f"{prefix} label statefulset {' '.join(paused)} {STOPPED}-")
+        nodes += [f"{namespace}/{name}" for name in dict.fromkeys((*scaled_up, *paused))]
+    if not nodes:
+        return []
+    problem = f"Nodes of network {site.network} are still running in context {quoted(site.context)}."
+    reason = f"these nodes have the network's keys, and are running or can start again: {join_names(nodes, most=6)}"
+    remedy = f"Two nodes must never run with the same keys. Stop the old ones: {' && '.join(commands)}"
+    return [describe_cluster_problem(cluster, problem, reason, remedy)]
+
+
+def _list_remaining_pods(
+    site: NetworkSite, views: Sequence[ObservedNamespace], foreign: Collection[ObjectRef]
+) -> list[Effect]:
+    remaining = []
+    commands = []
+    for view in views:
+        names = [pod.name for pod in map(Pod, view.pods) if _POD_NAME in pod.labels]
+        foreign_names = {ref.name for ref in foreign if ref.namespace == view.name}
+        names = [name for name in names if name.rpartition("-")[0] not in foreign_names]
+        if names:
+            remaining += [f"{view.name}/{name}" for name in names]
+            prefix = kubectl(site.context, view.name, kubeconfig=site.kubeconfig)
+            commands.append(f"{prefix} delete pod --ignore-not-found --timeout=2m {' '.join(names)}")
+    if not remaining:
+        return []
+    problem = f"Nodes of network {site.network} still have pods in context {quoted(site.context)}."
+    reason = f"these pods may still be running with the network's keys: {join_names(remaining, most=6)}"
+    remedy = (
+        f"Wait until the pods are gone: {' && '.join(commands)}\n"
+        f"If they remain because their Kubernetes nodes are dead, and will stay dead, add: --allow-destructive {OLD_NODES}"
+    )
+    return [describe_cluster_problem(views[0].cluster, problem, reason, remedy, OLD_NODES)]

@@ -1,0 +1,157 @@
+"""Refuse to start a node that has to download a ledger while the running nodes have different blocks.
+
+Such a node takes its blocks from whichever node it reaches first, so it may follow the branch that has to be given up.
+The running nodes are compared, and so are the stopped ones that the run would start, if a backup has read their last
+block. The repair therefore passes: once one branch's nodes are stopped and have no volumes, the rest agree.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+
+from bevel_tui.network.ledger_forks import find_divergences
+from bevel_tui.network.model import Network
+from bevel_tui.network.services import list_ledger_nodes
+from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.recovery.ledger_copies import list_ledger_claims
+from bevel_tui.plan.decide.recovery.node_participation import is_taking_part
+from bevel_tui.plan.observed import fingerprints
+from bevel_tui.plan.observed.node_roles import list_ledger_sets
+from bevel_tui.plan.observed.observed_state import ObservedState, select_each
+from bevel_tui.plan.observed.questions import ComparedBlocks, NewestBlocks
+from bevel_tui.plan.observed.stored_positions import read_known_positions
+from bevel_tui.plan.observed.stored_records import read_backup_time
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import CommandAccess, bevel_tui_command
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl
+
+
+def list_additions_to_forks(proposal: Proposal) -> list[Effect]:
+    """Return an effect for each forked channel that a node would start to download. Nodes are only queried if one would."""
+    facts = proposal.former_state
+    if facts is None or proposal.command.scope == "plan" or starts_new_ledger(proposal.effects):
+        return []
+    reader = platform(facts.applied.platform.type).hash_reader()
+    if reader is None:
+        return []
+    running = proposal.running
+    downloads = _list_downloads(proposal, facts.applied, reader.PORTS.keys())
+    if not downloads:
+        return []
+    steps = {step.id: step for step in select_releases(proposal.former_steps) if running.is_own(step)}
+    nodes = [node for node in list_ledger_nodes(facts.applied) if node.role in reader.PORTS and node.id in steps]
+    ready = select_each(lambda node: is_taking_part(running, steps[node.id]), nodes)
+    former_plan = replace(proposal.plan, steps=proposal.former_steps)
+    hashes = running.answer(ComparedBlocks(tuple(ready), facts.applied, former_plan)) if len(ready) > 1 else {}
+    planned_ids = {step.id for step in proposal.plan.steps}
+    stopped = [node for node in nodes if node not in ready and node.id in planned_ids]
+    stopped = [node for node in stopped if node.organization not in proposal.command.left_alone]
+    question = NewestBlocks(tuple(node.id for node in ready), facts.applied, former_plan)
+    effects = []
+    for channel, candidates in downloads.items():
+        holders = hashes.get(channel, {})
+        newcomers = [node for node in candidates if node not in holders]
+        divergences = find_divergences(holders)
+        if newcomers and divergences:
+            effects.append(_describe_addition(proposal, newcomers, divergences[0].describe(channel)))
+        elif newcomers and ready:
+            downloading_ids = {node.id for node in candidates}
+            resumed = {node: steps[node.id] for node in stopped if node.id not in downloading_ids}
+            diverged = _find_diverged_volume(running, question, channel, resumed)
+            if diverged is not None:
+                effects.append(_describe_resumption(proposal, newcomers, diverged, resumed[diverged]))
+    return effects
+
+
+def _find_diverged_volume(
+    running: ObservedState, question: NewestBlocks, channel: str, stopped: Mapping[LedgerNode, ReleaseStep]
+) -> LedgerNode | None:
+    """Return a stopped node whose last block is known to differ from that of the running voters."""
+    for node, step in stopped.items():
+        position = read_known_positions(running, step).get(channel)
+        if position is None or not position.last_hash or position.height < 2:
+            continue
+        block = position.height - 1
+        readings = running.answer(replace(question, hashed=((channel, block),)))
+        hashes = {own[channel].hashes.get(block) for own in readings.values() if channel in own} - {None}
+        if hashes and position.last_hash not in hashes:
+            return node
+    return None
+
+
+def _list_downloads(proposal: Proposal, applied: Network, roles: Collection[str]) -> dict[str, list[LedgerNode]]:
+    """Return the nodes that this run may make download an existing channel, by channel."""
+    running = proposal.running
+    steps = {step.id: step for step in select_releases(proposal.plan.steps) if running.is_own(step)}
+    nodes = [node for node in list_ledger_nodes(proposal.network) if node.role in roles and node.id in steps]
+    nodes = [node for node in nodes if node.organization not in proposal.command.left_alone]
+    former = {node.id: _list_channels(applied, node) for node in list_ledger_nodes(applied)}
+    existing = {channel for channels in former.values() for channel in channels}
+    has_channels = any(existing)
+    without_blocks = select_each(lambda node: _needs_blocks(running, steps[node.id], has_channels=has_channels), nodes)
+    downloads: dict[str, list[LedgerNode]] = {}
+    for node in nodes:
+        held = () if node in without_blocks else former.get(node.id, ())
+        for channel in _list_channels(proposal.network, node):
+            if channel in existing and channel not in held:
+                downloads.setdefault(channel, []).append(node)
+    return downloads
+
+
+def _list_channels(network: Network, node: LedgerNode) -> Collection[str]:
+    ledger = platform(network.platform.type)
+    metrics = ledger.checks().node_metrics(network)
+    return (metrics.list_channels(node) if metrics else ()) or ("",)
+
+
+def _needs_blocks(running: ObservedState, step: ReleaseStep, *, has_channels: bool) -> bool:
+    """Return whether a node is missing a volume, is yet to start on a restored one, or may have to join its channels again."""
+    namespace = running.namespace(step.cluster, step.namespace)
+    names = [ref.name for ref in list_ledger_sets(step)]
+    claims = list_ledger_claims(running, step)
+    workloads = [workload for workload in namespace.stateful_sets if workload.name in names]
+    needed = sum(len(workload.claim_templates) for workload in workloads) or 1
+    kept = [one for one in claims if one.phase == "Bound" and not one.is_being_deleted and not read_backup_time(one)]
+    if len(kept) < needed and not is_taking_part(running, step):
+        return True
+    if not has_channels:  # a node on a replaced volume has already downloaded blocks by itself
+        return False
+    # a complete deployment marks keys and claims together, so unmarked claims are newer
+    return not any(map(fingerprints.is_marked, claims)) and any(map(fingerprints.is_marked, namespace.secrets))
+
+
+def _describe_addition(proposal: Proposal, nodes: list[LedgerNode], fork: str) -> Effect:
+    first = nodes[0]
+    cluster = proposal.running.clusters[first.cluster]
+    access = CommandAccess(cluster.context, shared_kubeconfig=cluster.kubeconfig)
+    names = join_names([str(node) for node in nodes], most=3)
+    return Effect(
+        action="add-node",
+        code="ledger-forked",
+        subject=f"{names} would download the ledger, but {fork}.",
+        cluster=first.cluster,
+        namespace=first.namespace,
+        organization=first.organization,
+        words={"remedy": bevel_tui_command(proposal.network.name, "diagnose").bind(access).render()},
+    )
+
+
+def _describe_resumption(
+    proposal: Proposal, nodes: list[LedgerNode], diverged: LedgerNode, step: ReleaseStep
+) -> Effect:
+    fork = (
+        f"this run would also start {diverged}, whose volume is on another branch than the running nodes. If you are "
+        "repairing that node, delete its claims first"
+    )
+    effect = _describe_addition(proposal, nodes, fork)
+    prefix = kubectl(proposal.running.clusters[diverged.cluster].context, diverged.namespace)
+    start = f"{prefix} scale statefulset {list_ledger_sets(step)[0].name} --replicas=1"
+    wait = f"{prefix} rollout status statefulset {list_ledger_sets(step)[0].name}"
+    return replace(effect, words={"remedy": f"{start} && {wait} && {effect.words['remedy']}"})

@@ -1,0 +1,439 @@
+"""Collect the facts for the rules in `recovery`: who votes on each channel, and which blocks each node holds.
+
+The claims show whether a node has lost data. Nodes and the ledger are only queried if such a node is about to start.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+
+from bevel_tui.network.membership import list_memberships
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.recovery.node_participation import is_block_overdue, is_stopped, is_taking_part
+from bevel_tui.plan.decide.start_rules.bft_rule import check_bft_start, count_fewest_validators
+from bevel_tui.plan.decide.start_rules.equal_copies import ChainTransfer, plan_transfers, predict_positions
+from bevel_tui.plan.decide.start_rules.known_ledger import KnownLedger
+from bevel_tui.plan.decide.start_rules.raft_rule import check_raft_start, follows_former_consenters
+from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, RunState, StartVerdict, VolumeState
+from bevel_tui.plan.observed import fingerprints, volume_marks
+from bevel_tui.plan.observed.ledger_members import find_ledger_lists
+from bevel_tui.plan.observed.node_roles import (
+    find_consensus_container,
+    find_endorser,
+    is_raft_voter,
+    list_consensus_sets,
+    list_ledger_sets,
+)
+from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, apply_to_each
+from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
+from bevel_tui.plan.observed.stored_positions import read_known_positions
+from bevel_tui.plan.observed.stored_records import find_applied_network, read_backup_time
+from bevel_tui.plan.observed.volume_marks import is_claim_of
+from bevel_tui.plan.step_queries import add_dependent_ids, list_rendered, map_needs, select_releases
+from bevel_tui.platforms import names_and_ports
+from bevel_tui.platforms.common.chain_files import ChainPosition
+from bevel_tui.platforms.common.membership import Membership, list_nodes
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.objects import KubeObject, Workload
+from bevel_tui.records.snapshot import LedgerMetrics
+from bevel_tui.records.steps import ReleaseStep, Step
+
+#: annotation on a restored claim whose voter has started in a stage, until a deployment completes
+CATCHING_UP = "bevel-tui.dev/catching-up"
+#: annotation on a restored orderer's claim with the backup's time, until a deployment has repeated the later changes
+REWOUND_TO = "bevel-tui.dev/rewound-to"
+#: the role of a holder that runs its nodes with other tools
+PARTNER = "partner"
+
+
+@dataclass(frozen=True, slots=True)
+class _ChannelVoters:
+    """A channel's consensus service, and the quorums that it had before its voters changed."""
+
+    service: Service
+    former: tuple[NodeQuorum, ...]
+    #: see `KnownLedger`
+    unrecorded_quorum: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class VoterStarts:
+    """The verdict on each channel. It assumes that the `transfers` are complete before any node starts."""
+
+    verdicts: tuple[StartVerdict, ...] = ()
+    transfers: tuple[ChainTransfer, ...] = ()
+
+
+def check_voter_starts(proposal: Proposal, *, may_await_block: bool = True) -> VoterStarts:
+    """Apply the ledger's rule to the observed state. The result is empty if no node starts on data that could fork.
+
+    See `check_bft_start` for `may_await_block`.
+    """
+    facts = proposal.former_state
+    members = platform(proposal.network.platform.type).members()
+    if facts is None or members is None or facts.applied.platform.joins_chain:
+        return VoterStarts()
+    if facts.applied.platform.type != proposal.network.platform.type:
+        return VoterStarts()
+    steps = _find_ledger_steps(proposal, facts)
+    if set(apply_to_each(partial(_classify_volume, proposal), steps.values())) <= {"kept"}:
+        return VoterStarts()
+    copies = apply_to_each(lambda node: _describe_copy(proposal, facts, node, steps[node]), steps)
+    returning = [copy for copy in copies if copy.is_returning]
+    returning = [copy for copy in returning if copy.node.role in members.ROLES or copy.volume == "restored"]
+    could_catch_up = len(list_nodes(facts.deployed, "validator")) != 1
+    if all(could_catch_up and _is_resuming(proposal.running, copy, steps[copy.node]) for copy in returning):
+        return VoterStarts()
+    has_run = _has_ledger_run(proposal, facts, steps)
+    readings = _read_heights(proposal, [copy for copy in copies if has_run or copy.node.managed])
+    has_blocks = any(figures.height for channels in readings.values() for figures in channels.values())
+    if not has_run and not has_blocks:
+        return VoterStarts()
+    if has_run:
+        copies = [_mark_unreachable(proposal, copy, steps[copy.node], readings) for copy in copies]
+    else:  # there are blocks, so other operators' voters may exist by now, and only count if they respond
+        readings = _read_heights(proposal, copies)
+    channels = _list_channel_voters(proposal, facts, copies, can_query=has_blocks)
+    transfers = _plan_transfers(proposal, [voters.service for voters in channels], copies, steps)
+    has_heights = platform(facts.applied.platform.type).checks().recovery is not None
+    verdicts = []
+    for voters in channels:
+        service = voters.service
+        add_block = partial(_add_block, proposal, voters, readings, transfers)
+        holders = [add_block(copy, steps[copy.node]) for copy in copies if _is_on_channel(facts, service, copy.node)]
+        holders = [_mark_genesis_join(proposal, service.channel, copy, steps[copy.node]) for copy in holders]
+        holders += _list_outsiders(facts, service)
+        if not has_run:  # the other nodes may not exist yet
+            holders = [copy for copy in holders if copy.block is not None or copy.node in service.quorum.parts]
+        ledger = KnownLedger(
+            service, holders, voters.former, has_heights=has_heights, unrecorded_quorum=voters.unrecorded_quorum
+        )
+        if service.channel:
+            verdicts.append(check_raft_start(ledger))
+        else:
+            verdicts.append(check_bft_start(ledger, may_await_block=may_await_block))
+    return VoterStarts(tuple(verdicts), transfers)
+
+
+def list_ledger_claims(running: ObservedState, step: ReleaseStep) -> list[KubeObject]:
+    """Return the claims of `list_ledger_sets`."""
+    names = [ref.name for ref in list_ledger_sets(step)]
+    claims = map(KubeObject, running.namespace(step.cluster, step.namespace).claims)
+    return [claim for claim in claims if any(is_claim_of(claim.name, name) for name in names)]
+
+
+def list_join_steps(steps: Sequence[Step], orderer: ReleaseStep) -> list[ReleaseStep]:
+    """Return the releases whose Jobs join an orderer to its channels. Each is named after its channel."""
+    if not is_raft_voter(orderer):
+        return []
+    sets = set(list_consensus_sets(orderer))
+    return [step for step in select_releases(steps) if step.cluster == orderer.cluster and sets & set(step.stores_in)]
+
+
+def _find_ledger_steps(proposal: Proposal, facts: PermanentFacts) -> dict[LedgerNode, ReleaseStep]:
+    """Return the last deployment's nodes that store blocks, in installation order."""
+    roles = {(owner.name, node.name): node.role for owner, node in names_and_ports.nodes(facts.applied)}
+    steps = {}
+    for step in select_releases(proposal.former_steps):
+        owner = step.organization or ""
+        role = roles.get((owner, step.release))
+        if role and not step.is_gone and (find_consensus_container(step.chart) or find_endorser(step.chart)):
+            is_own = proposal.running.is_own(step)
+            steps[LedgerNode(owner, step.cluster, str(step.namespace), step.release, role, is_own)] = step
+    return steps
+
+
+def _classify_volume(proposal: Proposal, step: ReleaseStep) -> VolumeState:
+    """Tell from its claims whether a node has lost data. Other operators are trusted to keep their volumes."""
+    running = proposal.running
+    if not running.is_own(step) or step.id in proposal.current_copies:
+        return "kept"
+    claims = [claim for claim in list_ledger_claims(running, step) if claim.phase != "Lost"]
+    if not claims:
+        return "empty"
+    if any(map(read_backup_time, claims)):
+        return "restored"
+    if any(CATCHING_UP in claim.annotations for claim in claims):
+        return "replaced"
+    if any(map(fingerprints.is_marked, claims)):
+        return "kept"
+    # a complete deployment marks keys and claims together, so these claims are newer
+    if any(map(fingerprints.is_marked, map(KubeObject, running.namespace(step.cluster, step.namespace).secrets))):
+        return "empty" if all(map(_is_blank, claims)) else "replaced"
+    return "replaced" if any(_is_join_lost(running, join, step) for join in _list_joins(proposal, step)) else "kept"
+
+
+def _is_blank(claim: KubeObject) -> bool:
+    return claim.phase == "Pending" and not {"dataSource", "dataSourceRef", "volumeName"} & claim.spec.keys()
+
+
+def _list_joins(proposal: Proposal, step: ReleaseStep) -> list[ReleaseStep]:
+    return list_join_steps(proposal.former_steps, step)
+
+
+def _is_join_lost(running: ObservedState, join: ReleaseStep, orderer: ReleaseStep) -> bool:
+    """Return whether an orderer's volume was created after the Job that joined it to a channel."""
+    created = max(claim.meta.text("creationTimestamp") for claim in list_ledger_claims(running, orderer))
+    return any(time < created for time in read_completion_times(running, join).values())
+
+
+def read_completion_times(running: ObservedState, step: ReleaseStep) -> dict[str, str]:
+    """Return the completion time of each of a release's Jobs, by name."""
+    names = {ref.name for ref in (*list_rendered(step, "Job"), *step.earlier_hooks)}
+    jobs = map(Workload, running.list(step.cluster, "batch/v1", "Job", step.namespace))
+    times = ((job.name, job.status.text("completionTime")) for job in jobs if job.name in names)
+    return {name: time for name, time in times if time}
+
+
+def _describe_copy(proposal: Proposal, facts: PermanentFacts, node: LedgerNode, step: ReleaseStep) -> LedgerCopy:
+    """Describe a node without its height, which differs between channels."""
+    if not node.managed:
+        return LedgerCopy(node)
+    volume = _classify_volume(proposal, step)
+    if volume == "replaced" and (node.organization, node.release) not in list_nodes(facts.deployed):
+        volume = "kept"  # an interrupted run has added the node
+    state: RunState = "starting"
+    may_need_join = volume == "replaced" and bool(_list_joins(proposal, step))
+    if volume != "empty" and not may_need_join and not is_stopped(proposal.running, step):
+        state = "running"
+    elif node.organization in proposal.command.left_alone or all(step.id != one.id for one in proposal.plan.steps):
+        state = "stopped"
+    backup = max(map(read_backup_time, list_ledger_claims(proposal.running, step)), default="")
+    is_sole_founder = list_nodes(facts.founding, "validator") == [(node.organization, node.release)]
+    dependents = _list_dependents(proposal, facts, step)
+    return LedgerCopy(node, volume, state, backup=backup, is_sole_founder=is_sole_founder, dependents=dependents)
+
+
+def _list_dependents(proposal: Proposal, facts: PermanentFacts, step: ReleaseStep) -> frozenset[str]:
+    """Return the steps that need the scripts and certificates that an organization's first orderer has yet to install."""
+    orderers = [name for owner, name in list_nodes(facts.applied, "orderer") if owner == step.organization]
+    if orderers[:1] != [step.release] or proposal.running.revisions(step):
+        return frozenset()
+    return frozenset(add_dependent_ids(map_needs(proposal.plan.steps), [step.id]))
+
+
+def _is_resuming(running: ObservedState, copy: LedgerCopy, step: ReleaseStep) -> bool:
+    """Return whether a validator had already run on its new volume when the network was stopped.
+
+    Such a volume needs no deployment, so it can stay unmarked long after the node has caught up.
+    """
+    if copy.volume != "replaced" or is_raft_voter(step):
+        return False
+    for claim in list_ledger_claims(running, step):
+        mark = volume_marks.read_mark(claim, None)
+        if CATCHING_UP in claim.annotations or mark is None or not mark.opened:
+            return False
+    return True
+
+
+def _has_ledger_run(proposal: Proposal, facts: PermanentFacts, steps: Mapping[LedgerNode, ReleaseStep]) -> bool:
+    """Return whether the records or the claims show more than an unfinished first deployment."""
+    running = proposal.running
+    if facts.is_complete or facts.completed or any(each.founding_backup for each in running.records.values()):
+        return True
+    claims = [claim for node, step in steps.items() if node.managed for claim in list_ledger_claims(running, step)]
+    return any(fingerprints.is_marked(claim) or read_backup_time(claim) for claim in claims)
+
+
+def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadings:
+    """Query the running nodes. The orderers come last, so that a peer on a live channel never appears to be ahead."""
+    running = proposal.running
+    steps = {step.id: step for step in select_releases(proposal.former_steps)}
+    nodes = [copy.node for copy in copies if copy.volume != "empty"]
+    node_ids = [node.id for node in nodes if not node.managed or not is_stopped(running, steps[node.id])]
+    orderer_ids = tuple(node_id for node_id in node_ids if is_raft_voter(steps[node_id]))
+    other_ids = tuple(node_id for node_id in node_ids if node_id not in orderer_ids)
+    plan = replace(proposal.plan, steps=proposal.former_steps)
+    last_blocks = []
+    for copy in copies:
+        is_restored = copy.is_returning and copy.volume == "restored"
+        positions = read_known_positions(running, steps[copy.node.id]) if is_restored else {}
+        last_blocks += [(channel, position.height - 1) for channel, position in positions.items()]
+    hashed = tuple(sorted({block for block in last_blocks if block[1] > 0}))
+    readings: NodeReadings = {}
+    for group in (other_ids, orderer_ids):
+        if group:
+            responses = running.answer(NewestBlocks(group, proposal.network, plan, hashed))
+            readings = {**readings, **responses}
+    return readings
+
+
+def _mark_unreachable(proposal: Proposal, copy: LedgerCopy, step: ReleaseStep, readings: NodeReadings) -> LedgerCopy:
+    """Mark a silent node as down if its pod is not ready, or if it is another operator's and anyone may query it."""
+    recovery = platform(proposal.network.platform.type).checks().recovery
+    if recovery is None or copy.state != "running" or step.id in readings:
+        return copy
+    if copy.node.managed:
+        return replace(copy, is_unreachable=not is_taking_part(proposal.running, step))
+    is_public = any(one.probe == recovery.probe and one.exposed and not one.token for one in step.endpoints)
+    return replace(copy, is_unreachable=is_public)
+
+
+def _list_channel_voters(
+    proposal: Proposal, facts: PermanentFacts, copies: Sequence[LedgerCopy], *, can_query: bool
+) -> list[_ChannelVoters]:
+    """Return each channel's voters as the ledger lists them, or as they were last recorded if it does not respond."""
+    if can_query:
+        with contextlib.suppress(NoAnswer):
+            former_plan = replace(proposal.plan, steps=proposal.former_steps)
+            facts = replace(facts, listed=find_ledger_lists(proposal.running, facts, former_plan))
+    nodes = {(copy.node.organization, copy.node.release): copy.node for copy in copies}
+    empty = {(copy.node.organization, copy.node.release) for copy in copies if copy.volume == "empty"}
+    never_started = empty.difference(list_nodes(facts.deployed))
+    channels = []
+    for membership in list_memberships(facts):
+        if membership.is_interim or not membership.needed:  # a list without a quorum only admits nodes
+            continue
+        names = [member.node for member in (*membership.members, *membership.removed)]
+        quorum = _build_quorum(membership, nodes, [name for name in names if name not in never_started])
+        earlier_names = membership.former
+        if earlier_names is None:
+            earlier_names = (frozenset(list_nodes(facts.founding, membership.role)),)
+        former = [_build_quorum(membership, nodes, sorted(each)) for each in earlier_names if each]
+        former = [each for each in former if set(each.parts) != set(quorum.parts)]
+        service = Service("consensus", membership.service, quorum, membership.subject)
+        fewest = 0
+        if membership.former is None and former:  # only the founders are known
+            fewest = count_fewest_validators(list(former[0].list_nodes()), list(quorum.list_nodes()))
+        channels.append(_ChannelVoters(service, tuple(former), membership.count_needed(fewest) if fewest else 0))
+    return channels
+
+
+def _build_quorum(
+    membership: Membership, nodes: Mapping[tuple[str, str], LedgerNode], names: Sequence[tuple[str, str]]
+) -> NodeQuorum:
+    voters = []
+    for organization, release in names:
+        outsider = LedgerNode(organization, "", "", release, membership.role, managed=False)
+        voters.append(nodes.get((organization, release), outsider))
+    return NodeQuorum(membership.count_needed(len(voters)) or membership.needed, tuple(voters))
+
+
+def _plan_transfers(
+    proposal: Proposal,
+    services: Sequence[Service],
+    copies: Sequence[LedgerCopy],
+    steps: Mapping[LedgerNode, ReleaseStep],
+) -> tuple[ChainTransfer, ...]:
+    """Plan the copying between volumes for the voters that cannot catch up over the network."""
+    voters = {node for service in services for node in service.quorum.list_nodes()}
+    targets = [steps[copy.node] for copy in copies if copy.is_returning and copy.node in voters]
+    if any(service.channel for service in services):
+        return plan_transfers(proposal.running, proposal.network, targets)
+    if len(voters) != 1:
+        founders = [steps[copy.node] for copy in copies if copy.is_sole_founder and copy.volume != "kept"]
+        targets = [step for step in targets if step in founders]
+    stopped = [steps[copy.node] for copy in copies if copy.node.managed and copy.state != "running"]
+    sources = [step for step in stopped if step not in targets]
+    return plan_transfers(proposal.running, proposal.network, targets, sources)
+
+
+def _is_on_channel(facts: PermanentFacts, service: Service, node: LedgerNode) -> bool:
+    metrics = platform(facts.applied.platform.type).checks().node_metrics(facts.applied) if service.channel else None
+    return metrics is None or service.channel in metrics.list_channels(node)
+
+
+def _add_block(
+    proposal: Proposal,
+    voters: _ChannelVoters,
+    readings: NodeReadings,
+    transfers: Sequence[ChainTransfer],
+    copy: LedgerCopy,
+    step: ReleaseStep,
+) -> LedgerCopy:
+    """Add the newest block that a node reports, or that its files will have when it starts."""
+    running = proposal.running
+    channel = voters.service.channel
+    figures = readings.get(step.id, {}).get(channel)
+    if figures is not None:
+        return _add_figures(proposal, voters, figures, copy)
+    if step.id in readings and copy.volume == "replaced":
+        return replace(copy, volume="empty", block=0, needs_join=True)
+    if copy.state == "running":
+        return copy
+    positions = predict_positions(running, step, transfers, channel)
+    if positions is not None and channel in positions:
+        volume = "restored" if copy.volume == "empty" else copy.volume
+        if not positions[channel].height and volume == "restored":  # an interrupted transfer has left partial files
+            return replace(copy, volume="empty", block=0)
+        position = positions[channel]
+        block = max(position.height - 1, 0)
+        hashes = ((block, position.last_hash),) if position.last_hash else ()
+        copy = replace(copy, volume=volume, block=block, position=position, hashes=hashes, is_torn=position.is_torn)
+        if channel:
+            return replace(copy, is_outdated=_has_former_consenters(voters, position))
+        return replace(copy, is_outdated=False) if _is_copied_after_change(proposal, voters, transfers, copy) else copy
+    if positions is not None or copy.volume == "empty":
+        return replace(copy, block=0, position=(), needs_join=bool(_list_joins(proposal, step)))
+    joins = [join for join in _list_joins(proposal, step) if join.release == channel and copy.volume == "replaced"]
+    if any(_is_join_lost(running, join, step) for join in joins):
+        return replace(copy, volume="empty", block=0, needs_join=True)
+    return copy
+
+
+def _mark_genesis_join(proposal: Proposal, channel: str, copy: LedgerCopy, step: ReleaseStep) -> LedgerCopy:
+    """Mark an empty orderer as outdated if its Job belongs to an adopted release, which always joins with block 0."""
+    joins = _list_joins(proposal, step) if copy.needs_join else []
+    is_adopted = any(join.release == channel and join.decided is not None for join in joins)
+    return replace(copy, is_outdated=True) if is_adopted else copy
+
+
+def _add_figures(proposal: Proposal, voters: _ChannelVoters, figures: LedgerMetrics, copy: LedgerCopy) -> LedgerCopy:
+    """Add what a running node reports. Only an orderer tells how many voters it follows."""
+    metrics = platform(proposal.network.platform.type).checks().node_metrics(proposal.network)
+    is_outdated = None
+    if figures.voters is not None:
+        is_outdated = follows_former_consenters(figures.voters, voters.service.quorum, voters.former)
+    return replace(
+        copy,
+        state="running",
+        block=figures.height,
+        has_leader=figures.has_leader,
+        hashes=tuple(figures.hashes.items()),
+        is_outdated=is_outdated,
+        is_stalled=is_block_overdue(metrics, figures.block_age),
+    )
+
+
+def _has_former_consenters(voters: _ChannelVoters, position: ChainPosition) -> bool | None:
+    """Return whether an orderer's files end before the last change of the consenters, or None if they do not tell."""
+    if position.consenters is None:
+        return None
+    if len(position.consenters) != len(voters.service.quorum.parts):
+        return True
+    names = sorted(host.partition(".")[0] for _, host in position.consenters)
+    if names == sorted(node.release for node in voters.service.quorum.list_nodes()):
+        return False
+    return any(names == sorted(node.release for node in former.list_nodes()) for former in voters.former)
+
+
+def _is_copied_after_change(
+    proposal: Proposal, voters: _ChannelVoters, transfers: Sequence[ChainTransfer], copy: LedgerCopy
+) -> bool:
+    """Return whether the records show that a validator's copy has today's validators, which its files do not tell."""
+    facts = proposal.former_state
+    if facts is None or not voters.former or not copy.is_returning:
+        return False
+    current = {(node.organization, node.release) for node in voters.service.quorum.list_nodes()}
+    sources = [transfer.source for transfer in transfers if transfer.target.step.id == copy.node.id]
+    if any(not source.is_restored for source in sources):  # a complete deployment has seen that node follow the chain
+        return facts.is_complete and set(list_nodes(facts.applied, copy.node.role)) == current
+    records = proposal.running.records_in(copy.node.cluster)
+    if not copy.backup or records.inventory_backup != copy.backup:
+        return False
+    saved = find_applied_network(proposal.network.name, [records])
+    return saved is not None and set(list_nodes(saved, copy.node.role)) == current
+
+
+def _list_outsiders(facts: PermanentFacts, service: Service) -> list[LedgerCopy]:
+    """Return the partners, and the voters that only the ledger lists. None of them can be queried."""
+    recovery = platform(facts.applied.platform.type).checks().recovery
+    names = recovery.list_partners(facts.applied, service.channel) if recovery else ()
+    partners = [LedgerNode(name, "", "", name, PARTNER, managed=False) for name in names]
+    unlisted = [node for node in service.quorum.list_nodes() if not node.cluster]
+    return [LedgerCopy(node) for node in (*unlisted, *partners)]

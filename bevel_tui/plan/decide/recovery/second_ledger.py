@@ -1,0 +1,270 @@
+"""Turn the verdicts of the rules in `recovery` into refusals and warnings. gate_table.toml has the ways forward."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+
+from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.recovery.ledger_copies import PARTNER, VoterStarts, check_voter_starts
+from bevel_tui.plan.decide.start_rules.start_verdict import Danger, LedgerCopy, StartVerdict
+from bevel_tui.plan.observed.node_roles import list_ledger_sets
+from bevel_tui.plan.observed.stored_records import find_applied_network
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.effects import GENESIS, Effect, make_effect
+from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import kubectl, quoted
+
+#: the ``--allow-destructive`` value that permits starting a node with a volume that may lack the newest data
+OLDER_VOLUME = "older-volume"
+#: the consent that accepts each danger. The others can never be accepted
+_CONSENTS: Mapping[Danger | None, str] = {
+    "empty-quorum": GENESIS,
+    "holder-ahead": OLDER_VOLUME,
+    "unknown-height": OLDER_VOLUME,
+    "former-quorum": OLDER_VOLUME,
+}
+_MAX_HOLDERS = 4
+
+
+def find_voter_starts(proposal: Proposal) -> VoterStarts:
+    """Return the verdicts that apply to a command. There are none if the user has asked for a new ledger."""
+    if starts_new_ledger(proposal.effects):
+        return VoterStarts()
+    # a user who has consented does not want the run to fail if no new block arrives
+    starts = check_voter_starts(proposal, may_await_block=OLDER_VOLUME not in proposal.command.allowed)
+    has_channels = any(verdict.is_raft for verdict in starts.verdicts)
+    return VoterStarts() if GENESIS in proposal.command.allowed and not has_channels else starts
+
+
+def list_new_ledgers(proposal: Proposal) -> list[Effect]:
+    """Return an effect for each channel on which the starting voters could begin a second ledger."""
+    verdicts = find_voter_starts(proposal).verdicts
+    return [_describe_danger(proposal, verdict) for verdict in verdicts if verdict.danger]
+
+
+def list_lost_channels(proposal: Proposal) -> list[Effect]:
+    """Return an effect for each channel that only peers still hold, and that would restart at its first block."""
+    verdicts = [verdict for verdict in check_voter_starts(proposal).verdicts if verdict.danger == "empty-quorum"]
+    return [_describe_danger(proposal, verdict) for verdict in verdicts if verdict.is_raft]
+
+
+def needs_deployment(node_id: str, proposal: Proposal) -> bool:
+    """Return whether starting a node on its own would bypass a refusal, or a step that its return needs."""
+    starts = check_voter_starts(proposal)
+    for verdict in starts.verdicts:
+        if verdict.danger == "other-branch" and any(copy.node.id == node_id for copy in verdict.holders):
+            return True
+        is_returning = any(voter.node.id == node_id for voter in verdict.returning)
+        if is_returning and (verdict.danger or verdict.stages or verdict.rewinds_to or starts.transfers):
+            return True
+    return False
+
+
+def announce_starts(proposal: Proposal, starts: VoterStarts) -> list[Effect]:
+    """Return the effects that show the copying between volumes, what is undone, and the accepted dangers."""
+    effects = []
+    for transfer in starts.transfers:
+        effects.append(make_effect("blocks-copied", transfer.target.step.release, transfer.describe().rstrip(".")))
+    for verdict in starts.verdicts:
+        name = verdict.service.name
+        if verdict.rewinds_to:
+            effects.append(make_effect("ledger-rewinds", name, _describe_rewind(proposal, verdict), "warning"))
+        if verdict.danger:
+            sentence = (
+                f"{name} may continue without the newer blocks of {_join_nodes(verdict.holders)}. "
+                "A node that has such blocks cannot follow the ledger (docs/reference/recovery.md)"
+            )
+            effects.append(make_effect(OLDER_VOLUME, name, sentence, "warning"))
+    return effects
+
+
+def _describe_rewind(proposal: Proposal, verdict: StartVerdict) -> str:
+    """Name what a channel loses, by comparing the preset with the one that was restored along with the orderers."""
+    network = proposal.network
+    recovery = platform(network.platform.type).checks().recovery
+    records = proposal.running.records_in(verdict.returning[0].node.cluster)
+    saved = find_applied_network(network.name, [records]) or network
+    undone = recovery.list_undone(saved, network, verdict.service.channel) if recovery else ()
+    losses = join_names(["any later transactions", *undone])
+    return f"{verdict.service.name} continues from the backup of {verdict.rewinds_to}, without {losses}"
+
+
+def _describe_danger(proposal: Proposal, verdict: StartVerdict) -> Effect:
+    node = (verdict.returning or verdict.holders)[0].node
+    cluster = proposal.running.clusters[node.cluster]
+    consent = _CONSENTS.get(verdict.danger, "")
+    words = {
+        "context": quoted(cluster.context),
+        "kubeconfig": f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else "",
+        "remedy": _advise_on_holders(proposal, verdict),
+    }
+    return Effect(
+        action="begin-ledger",
+        code=verdict.danger or "",
+        subject=_explain_danger(verdict),
+        cluster=node.cluster,
+        namespace=node.namespace,
+        organization=node.organization,
+        consents=frozenset({consent} - {""}),
+        name=consent,
+        words=words,
+    )
+
+
+def _name_node(copy: LedgerCopy) -> str:
+    return f"partner {copy.node.release}" if copy.node.role == PARTNER else str(copy.node)
+
+
+def _join_nodes(copies: Iterable[LedgerCopy]) -> str:
+    return join_names([_name_node(copy) for copy in copies])
+
+
+def _explain_danger(verdict: StartVerdict) -> str:
+    ledger = verdict.service.name
+    if verdict.danger == "other-branch":
+        ends = join_names([f"{copy.node} ends at block {copy.block}" for copy in verdict.holders])
+        return f"The restored volume of {ends}, which is not part of {ledger} as its voters have it, up to block {verdict.block}."
+    if verdict.danger == "outdated-volume":
+        return f"The consenters of {ledger} have changed since the backup of {_join_nodes(verdict.holders)}."
+    if verdict.danger == "torn-log":
+        return f"The Raft log of {ledger} is damaged in the backup of {_join_nodes(verdict.holders)}."
+    voters = _join_nodes(verdict.returning)
+    if verdict.danger == "unequal-copies":
+        return f"{voters} may have different copies of {ledger}."
+    if verdict.empty_founder is not None:
+        start = f"{verdict.empty_founder.node} would start {ledger} from block 0 with an empty volume"
+    elif verdict.danger == "former-quorum":
+        start = f"{voters} may continue {ledger} under its former voters, without the ones that were added later"
+    elif all(voter.volume == "empty" for voter in verdict.voters):
+        start = f"{voters} would start {ledger} from block 0 with an empty volume"
+        if verdict.block:
+            start = f"{voters} would download {ledger} up to block {verdict.block}"
+    elif any(voter.block is None for voter in verdict.returning):
+        start = f"{voters} would continue {ledger} from an unknown block"
+    else:
+        start = f"{voters} would continue {ledger} from block {verdict.block}"
+    holders = [_describe_holder(holder) for holder in verdict.holders[:_MAX_HOLDERS]]
+    if len(verdict.holders) > _MAX_HOLDERS:
+        holders.append(f"{len(verdict.holders) - _MAX_HOLDERS} more may be ahead")
+    sentence = f"{start}, but {join_names(holders)}."
+    silent = [voter for voter in verdict.voters if voter.block is None and voter.volume == "kept"]
+    if silent and verdict.danger == "peer-ahead":
+        sentence += f" First try to bring back {_join_nodes(silent)}, which may have those blocks."
+    return sentence
+
+
+def _describe_holder(holder: LedgerCopy) -> str:
+    name = _name_node(holder)
+    if holder.block is not None:
+        return f"{name} in cluster {holder.node.cluster} has block {holder.block}"
+    if not holder.node.cluster:
+        return f"{name} may be ahead (it cannot be queried)"
+    return f"{name} may be ahead ({'its height cannot be read' if holder.state == 'running' else 'it is not running'})"
+
+
+def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
+    """Return the advice that depends on who holds the newer blocks."""
+    steps = {step.id: step for step in select_releases(proposal.former_steps)}
+    own = [holder for holder in verdict.holders if holder.node.managed and not _is_unread_backup(holder)]
+    foreign = [holder for holder in verdict.holders if not holder.node.managed]
+    if verdict.danger in {"other-branch", "outdated-volume", "torn-log"}:
+        return "".join(_format_deletion(proposal, steps[holder.node.id]) for holder in own)
+    has_sole_founder = any(voter.is_sole_founder for voter in verdict.returning)
+    is_sole_validator = not verdict.is_raft and (len(verdict.voters) == 1 or has_sole_founder)
+    if platform(proposal.network.platform.type).checks().recovery is None:
+        return f"Check in the logs of {_join_nodes(verdict.holders)} whether they have newer blocks, and back up their volumes."
+    if is_sole_validator:
+        members = [holder for holder in own if holder not in verdict.voters]
+        if members and verdict.danger == "former-quorum":  # any copy will do, and stopping a member halts nothing
+            own = members
+        own = own[:1]
+    elif verdict.danger == "former-quorum":  # the holders are fine, and it is the returning voters that are in doubt
+        own = []
+        foreign = []
+    elif verdict.danger == "unknown-height":
+        own = [holder for holder in own if holder.block is None]
+    commands = "".join(_format_save_commands(proposal, steps[holder.node.id]) for holder in own)
+    if verdict.danger == "peer-ahead":
+        if foreign:
+            commands += f"\n  This run does not manage {_join_nodes(foreign)}. Ask their operators, or deploy without --as if they are yours."
+        if not own:
+            return commands
+        deletions = "".join(_format_deletion(proposal, steps[holder.node.id]) for holder in own)
+        return f"{commands}\nOnly when you have verified that copy, delete all of their claims:{deletions}"
+    advice = []
+    for voter in verdict.returning:
+        step = steps[voter.node.id]
+        is_obstacle = voter.volume != "restored" and (is_sole_validator or verdict.danger == "empty-quorum")
+        if is_obstacle and proposal.running.claims_of(step):
+            advice.append(
+                f"The new volume of {voter.node} is never overwritten. Unless you copied the chain into it, first save and delete it:"
+                f"{_format_save_commands(proposal, step)}{_format_deletion(proposal, step)}"
+            )
+    silent = [holder for holder in own if holder.state == "running" and holder.block is None]
+    if silent:
+        advice.append(
+            f"Deploy again when `bevel-tui status` gets a response from {_join_nodes(silent)}. You need permission for pods/portforward."
+        )
+    if own and is_sole_validator:
+        advice.append(
+            f"To keep the blocks of {_join_nodes(own)}, stop and save it. The next deployment copies them to the validator:{commands}"
+        )
+    elif own and verdict.danger == "empty-quorum":
+        advice.append(f"Orderers cannot fetch blocks from peers. Save the blocks of {_join_nodes(own)}:{commands}")
+    elif own:
+        advice.append(f"Stop and save {_join_nodes(own)}, which also reads the heights, then deploy again:{commands}")
+    for stage in verdict.stages:
+        for voter in filter(stage.list_blocked, stage.voters):
+            if voter.volume == "restored":
+                advice.append(
+                    f"{voter.node} has to start first. With an empty volume, it can wait for the other orderers:"
+                    f"{_format_deletion(proposal, steps[voter.node.id])}"
+                )
+    if any(map(_is_unread_backup, verdict.copies)):
+        advice.append("Run `bevel-tui restore` again, which reads the heights of the restored volumes.")
+    elif verdict.is_raft and any(
+        voter.volume == "restored" and voter.is_outdated is None for voter in verdict.returning
+    ):
+        advice.append("Run `bevel-tui restore` again, which reads the consenters in the restored volumes.")
+    if any(holder.block is not None for holder in foreign):
+        advice.append(f"Ask the operators of {_join_nodes(foreign)} to stop those nodes and save their volumes.")
+    elif foreign:
+        advice.append(
+            f"Ask the operators of {_join_nodes(foreign)} whether they have blocks after block {verdict.block}."
+        )
+    if is_sole_validator:
+        advice.append(
+            "If bevel-tui cannot copy the newest blocks, see docs/reference/recovery.md, section Copy the chain manually."
+        )
+    else:
+        advice.append("See docs/reference/recovery.md for the steps.")
+    return "\n".join(advice)
+
+
+def _is_unread_backup(copy: LedgerCopy) -> bool:
+    return copy.is_returning and copy.volume == "restored" and copy.block is None
+
+
+def _format_deletion(proposal: Proposal, step: ReleaseStep) -> str:
+    cluster = proposal.running.clusters[step.cluster]
+    claims = " ".join(ref.name for ref in proposal.running.claims_of(step))
+    return f"\n  {kubectl(cluster.context, step.namespace, kubeconfig=cluster.kubeconfig)} delete pvc {claims}"
+
+
+def _format_save_commands(proposal: Proposal, step: ReleaseStep) -> str:
+    """Return the commands that stop a node and save its volumes, each on a new line."""
+    running = proposal.running
+    cluster = running.clusters[step.cluster]
+    workloads = running.namespace(step.cluster, step.namespace).stateful_sets
+    names = [one.name for one in workloads if one.replicas and one.ref in list_ledger_sets(step)]
+    prefix = kubectl(cluster.context, step.namespace, kubeconfig=cluster.kubeconfig)
+    kubeconfig = f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else ""
+    commands = [f"{prefix} scale statefulset {name} --replicas=0" for name in names]
+    commands.append(
+        f"bevel-tui backup {proposal.network.name} --context {quoted(cluster.context)}{kubeconfig} --as {step.organization} "
+        f"--release {step.release} --volumes copy --folder saved --to PUBLIC-KEY"
+    )
+    return "".join(f"\n  {command}" for command in commands)

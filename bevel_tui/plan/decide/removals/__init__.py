@@ -1,0 +1,1 @@
+"""Decide what a command removes, and what that means for the voters and organizations that remain."""
