@@ -36,6 +36,6 @@ async def read_secret_values(snapshot: Snapshot, kubeconfig: str | None) -> tupl
 
 async def examine_clusters(network: Network, options: RunOptions) -> list[Answer]:
     """Check whether the clusters' permissions and admission control would allow a deployment, without changing them."""
-    from bevel_tui.operations.deploy import examine_clusters
+    from bevel_tui.operations.deploy.inspection import examine_clusters
 
     return await examine_clusters.examine_clusters(network, options)

@@ -32,7 +32,7 @@ async def hand_over(network: Network, receivers: Iterable[str], options: RunOpti
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.recorded_domains import refuse_other_domains
     from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
-    from bevel_tui.operations.deploy.read_running_network import read_recorded_state
+    from bevel_tui.operations.deploy.inspection.read_running_network import read_recorded_state
 
     stored_state = await read_recorded_state(network, options or RunOptions())
     if stored_state is not None:
@@ -84,7 +84,7 @@ async def take_over(network: Network, bundle: Bundle, options: RunOptions | None
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.handoff.bundle_import import store_bundle
-    from bevel_tui.operations.deploy.read_running_network import read_recorded_state
+    from bevel_tui.operations.deploy.inspection.read_running_network import read_recorded_state
     from bevel_tui.plan.observed.recorded_state_loader import read_bundled_state
 
     own_state = await read_recorded_state(network, options or RunOptions())

@@ -20,7 +20,7 @@ async def follow_ledger(
     (`contextlib.aclosing`) to stop those pods.
     """
     from bevel_tui.explorer.read_ledger import follow_ledger as follow
-    from bevel_tui.operations.deploy.read_running_network import read_running_defaults
+    from bevel_tui.operations.deploy.inspection.read_running_network import read_running_defaults
 
     network = await read_running_defaults(network, kubeconfig)
     async with aclosing(follow(network, query, kubeconfig, pods=pods)) as entries:
@@ -36,7 +36,7 @@ async def open_ledger_entry(
     Raises BevelError.
     """
     from bevel_tui.explorer.read_ledger import open_entry
-    from bevel_tui.operations.deploy.read_running_network import read_running_defaults
+    from bevel_tui.operations.deploy.inspection.read_running_network import read_running_defaults
 
     network = await read_running_defaults(network, kubeconfig)
     return await open_entry(network, name, channel, kubeconfig)

@@ -27,7 +27,7 @@ async def domains(network: Network, options: RunOptions | None = None) -> list[D
     Recursive resolvers cache negative responses, so they are only queried for names that the authoritative servers
     already have. Raises BevelError.
     """
-    from bevel_tui.operations.deploy.dns_status import read_domain_states
+    from bevel_tui.operations.deploy.inspection.dns_status import read_domain_states
 
     return await read_domain_states(network, options)
 
@@ -111,7 +111,7 @@ async def missing_roles(network: Network, options: RunOptions | None = None) -> 
     Each stream contains the missing namespaces, the roles and the user's role bindings, and the cluster's owner applies
     it with ``kubectl auth reconcile -f -``. The clusters are not modified. Raises BevelError if a cluster is unusable.
     """
-    from bevel_tui.operations.deploy.missing_roles import find_missing_roles
+    from bevel_tui.operations.deploy.inspection.missing_roles import find_missing_roles
 
     return await find_missing_roles(network, options)
 

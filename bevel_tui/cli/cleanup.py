@@ -53,7 +53,7 @@ def command(
     from bevel_tui.cli.output import short_summary
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.text_stream import TextStream
-    from bevel_tui.operations.deploy.cleanup_cluster import clean_up, find_cleanup_target, preview_cleanup
+    from bevel_tui.operations.deploy.remove.cleanup_cluster import clean_up, find_cleanup_target, preview_cleanup
 
     async def run() -> int:
         run_options = api.RunOptions(

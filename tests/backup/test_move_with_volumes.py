@@ -15,7 +15,7 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.cleanup_cluster import clean_up, find_cleanup_target, wait_for_removed_pods
+from bevel_tui.operations.deploy.remove.cleanup_cluster import clean_up, find_cleanup_target, wait_for_removed_pods
 from bevel_tui.records.errors import Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve

@@ -14,7 +14,7 @@ from bevel_tui import api
 from bevel_tui.cli.dashboard import build_screen
 from bevel_tui.cli.setup import build_wizard
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.operations.deploy.read_running_network import read_recorded_state
+from bevel_tui.operations.deploy.inspection.read_running_network import read_recorded_state
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.ui.app import BevelApp

@@ -170,7 +170,7 @@ def require_complete_records(deployed: DeployedNetwork, kubeconfig: str | None, 
 
     `has_operator` is whether --as or -n was given.
     """
-    from bevel_tui.operations.deploy.read_running_network import has_releases
+    from bevel_tui.operations.deploy.inspection.read_running_network import has_releases
 
     network = deployed.network
     found = deployed.found

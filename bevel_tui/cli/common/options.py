@@ -487,7 +487,7 @@ def _decide_domains(network: Network, kubeconfig: str | None) -> Network:
         return network
     import asyncio
 
-    from bevel_tui.operations.deploy.read_running_network import read_decided_network
+    from bevel_tui.operations.deploy.inspection.read_running_network import read_decided_network
 
     return asyncio.run(read_decided_network(network, kubeconfig))
 

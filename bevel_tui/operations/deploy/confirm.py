@@ -7,9 +7,9 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.operations.deploy.propose import make_proposal
+from bevel_tui.operations.deploy.readers.step_readers import list_step_readers
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.operations.deploy.step_readers import list_step_readers
 from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.effects.step_effects import add_step_effects
 from bevel_tui.plan.decide.proposal import Proposal

@@ -11,10 +11,10 @@ from functools import partial
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers
-from bevel_tui.operations.deploy.plan_readers import list_readers
+from bevel_tui.operations.deploy.readers.plan_readers import list_readers
+from bevel_tui.operations.deploy.readers.step_readers import list_step_readers
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.operations.deploy.run.step_tools import StepTools
-from bevel_tui.operations.deploy.step_readers import list_step_readers
 from bevel_tui.plan.decide.decision import list_unsettled
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.admission import AdmissionTrial

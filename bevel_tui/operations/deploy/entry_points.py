@@ -72,7 +72,7 @@ def destroy(
 
     Ledger data is retained unless `options.purge_data` is set.
     """
-    from bevel_tui.operations.deploy.destroy_network import destroy_network
+    from bevel_tui.operations.deploy.remove.destroy_network import destroy_network
 
     return _run_command("destroy", destroy_network, network, plan, options, cancel, parts, control)
 

@@ -21,9 +21,9 @@ from bevel_tui.operations.deploy.confirm import confirm_proposal, confirm_steps,
 from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
 from bevel_tui.operations.deploy.install.returning_volumes import mark_caught_up, prepare_returning_volumes
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_removals
-from bevel_tui.operations.deploy.moved_clusters import retire_predecessors
 from bevel_tui.operations.deploy.recording import founding_record, mark_volumes
 from bevel_tui.operations.deploy.recording.check_marks import record_check_results
+from bevel_tui.operations.deploy.recording.moved_clusters import retire_predecessors
 from bevel_tui.operations.deploy.run.neighbour_runs import refuse_neighbour_runs
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.network_records import (

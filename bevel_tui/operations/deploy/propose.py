@@ -15,7 +15,7 @@ from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.state import lease
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.operations.deploy.plan_readers import list_readers
+from bevel_tui.operations.deploy.readers.plan_readers import list_readers
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.build import refuse_invalid_preset
 from bevel_tui.plan.decide.decide import decide

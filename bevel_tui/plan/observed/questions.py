@@ -1,4 +1,4 @@
-"""Queries that `decide` needs beyond plain reads of Kubernetes objects. `operations.deploy.plan_readers` runs them."""
+"""Queries that `decide` needs beyond plain reads of Kubernetes objects. `operations.deploy.readers.plan_readers` runs them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Queries that step decisions need beyond Kubernetes objects. `operations.deploy.step_readers` runs them."""
+"""Queries that step decisions need beyond Kubernetes objects. `operations.deploy.readers.step_readers` runs them."""
 
 from __future__ import annotations
 

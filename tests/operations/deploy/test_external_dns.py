@@ -378,7 +378,7 @@ async def test_removed_domain_is_deleted_while_external_dns_still_runs(
 
 
 async def test_a_look_at_the_domains_says_it_too(edge: Any) -> None:
-    from bevel_tui.operations.deploy.dns_status import read_domain_states
+    from bevel_tui.operations.deploy.inspection.dns_status import read_domain_states
 
     await edge.run()
     edge.reach.delay = 5.0

@@ -14,7 +14,7 @@ from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.load import parse
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.save import dump
-from bevel_tui.operations.deploy.read_running_network import read_decided_network
+from bevel_tui.operations.deploy.inspection.read_running_network import read_decided_network
 from bevel_tui.plan.decide.gateways import auto_domains
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight

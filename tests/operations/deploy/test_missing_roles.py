@@ -10,7 +10,7 @@ import yaml
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.load import load
-from bevel_tui.operations.deploy.missing_roles import find_missing_roles
+from bevel_tui.operations.deploy.inspection.missing_roles import find_missing_roles
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 
 TINY = Path(__file__).parents[2] / "faults" / "tiny.yaml"

@@ -2,7 +2,7 @@
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
-from bevel_tui.operations.deploy.step_readers import unpack_record
+from bevel_tui.operations.deploy.readers.step_readers import unpack_record
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.step_questions import UnpackedRecord

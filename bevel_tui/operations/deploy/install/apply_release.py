@@ -18,10 +18,10 @@ from bevel_tui.operations.deploy.install.api_outage import check_response
 from bevel_tui.operations.deploy.install.delete_before_upgrade import remove_obstacles
 from bevel_tui.operations.deploy.install.release_objects import awaited_objects
 from bevel_tui.operations.deploy.install.wait_until_ready import ReleaseWait
+from bevel_tui.operations.deploy.readers.step_readers import digest_patched_chart
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.step_tools import describe_operation
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.operations.deploy.step_readers import digest_patched_chart
 from bevel_tui.plan.corrections import list_revisions
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of

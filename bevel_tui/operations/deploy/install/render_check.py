@@ -10,8 +10,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable
 
+from bevel_tui.operations.deploy.readers.step_readers import render_step
 from bevel_tui.operations.deploy.run.step_tools import StepTools
-from bevel_tui.operations.deploy.step_readers import render_step
 from bevel_tui.plan.decide.decision import may_change, pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.steps import ReleaseStep

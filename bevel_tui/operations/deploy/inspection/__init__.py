@@ -1,0 +1,1 @@
+"""Commands that look at a deployment's clusters without changing them."""
