@@ -74,7 +74,7 @@ def command(
       bevel-tui connect --msp carrier
       bevel-tui connect -o json
     """
-    from bevel_tui.views.address_access import describe_access
+    from bevel_tui.views.deployment.address_access import describe_access
 
     preset = options.require_preset(preset)
     if (identity is not None or msps) and (offline or options.chosen_format()):
@@ -116,7 +116,7 @@ def command(
 
 
 def _print_addresses(network: Network, form: str) -> None:
-    from bevel_tui.views.address_access import describe_access
+    from bevel_tui.views.deployment.address_access import describe_access
 
     endpoints = api.endpoints(network)
     if form == "json":

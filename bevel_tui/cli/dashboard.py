@@ -117,7 +117,7 @@ def build_screen(
     from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
-    from bevel_tui.views.change_list import list_preview_lines
+    from bevel_tui.views.review.change_list import list_preview_lines
 
     if setup is None:
         setup = create_setup(kubeconfig, preset, rehearsal=rehearsal)

@@ -211,7 +211,7 @@ def _write_result(
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.open_items import print_open_items
     from bevel_tui.clusters.local_networks import is_local
-    from bevel_tui.views.next_steps import after, lines, suggest_for_open_items
+    from bevel_tui.views.deployment.next_steps import after, lines, suggest_for_open_items
 
     steps = after(
         view.finished,

@@ -21,7 +21,7 @@ from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
-    from bevel_tui.views.next_steps import NextStep
+    from bevel_tui.views.deployment.next_steps import NextStep
     from bevel_tui.views.state import RunView
 
 
@@ -72,7 +72,7 @@ def _write_result(view: RunView, color: str, steps: Sequence[NextStep], *, is_wi
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.short_summary import write_removal_details
     from bevel_tui.cli.output.summary import describe_verdict
-    from bevel_tui.views.next_steps import lines
+    from bevel_tui.views.deployment.next_steps import lines
 
     if is_wide or view.finished is None or view.finished.exit_code:
         write_summary(view, color, lines(steps))
@@ -134,7 +134,7 @@ async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api
 async def _show_losses(network: Network, run_options: api.RunOptions) -> api.RunOptions:
     from bevel_tui.api.previews import preview_removal
     from bevel_tui.cli.output.text_stream import TextStream
-    from bevel_tui.views.effects import format_effect
+    from bevel_tui.views.review.effects import format_effect
 
     preview = await preview_removal(network, run_options)
     needed = [change for change in preview.changes if change.needs]
@@ -154,7 +154,7 @@ async def _show_losses(network: Network, run_options: api.RunOptions) -> api.Run
 def _list_next_steps(view: RunView, flags: str) -> tuple[NextStep, ...]:
     """Return the commands to resume or purge the network, if its data was retained."""
     from bevel_tui.records.events import DATA_KEPT
-    from bevel_tui.views.next_steps import NextStep
+    from bevel_tui.views.deployment.next_steps import NextStep
 
     if not any(notice.code == DATA_KEPT for notice in view.notices):
         return ()

@@ -65,7 +65,7 @@ def command(
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.pager import paged
     from bevel_tui.views.local_findings import adapt_findings
-    from bevel_tui.views.one_network import select_network
+    from bevel_tui.views.snapshots.one_network import select_network
 
     snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks, probe_others=save is not None)
     if save is not None:

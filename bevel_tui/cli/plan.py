@@ -100,7 +100,7 @@ def _warn_about_exposure(network: Network, kubeconfig: str | None) -> None:
     The plan alone would not reveal this, because deploying an unchanged preset does not remove the exposure.
     """
     from bevel_tui.operations.deploy.probe.exposure import read_warnings
-    from bevel_tui.views.problems import from_check, merge_equal
+    from bevel_tui.views.findings.problems import from_check, merge_equal
 
     warnings = asyncio.run(read_warnings(network, kubeconfig))
     printer = TextStream(sys.stderr)
@@ -120,7 +120,7 @@ def _print_plan(network: Network, output: str) -> None:
     if output == "text":
         from bevel_tui.network.defaults import resolve_defaults
         from bevel_tui.network.fatal_losses import describe_weak_points
-        from bevel_tui.views.requirements import list_requirements
+        from bevel_tui.views.review.requirements import list_requirements
 
         requirements = "\n".join(f"  {line}" for line in list_requirements(api.footprint(deployment_plan)))
         text += f"\nCluster requirements\n{requirements}\n"

@@ -123,7 +123,7 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.open_items import print_open_items
     from bevel_tui.cli.output.summary import closing
-    from bevel_tui.views.next_steps import suggest_for_open_items
+    from bevel_tui.views.deployment.next_steps import suggest_for_open_items
 
     last = last_rehearsal = None
     is_repair = False

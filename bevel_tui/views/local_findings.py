@@ -16,9 +16,9 @@ from bevel_tui.records.commands import ShellCommand, bevel_tui_command
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.report.recorded_logs import complete_findings
 from bevel_tui.views.situation.causes import locate_roots
+from bevel_tui.views.snapshots.one_network import find_network_name
 
 #: the kinds of objects that represent a ledger node; others, such as machines and Secrets, keep their own names
 _NODE_KINDS = frozenset({"Pod", "StatefulSet", "Deployment", "Ledger"})

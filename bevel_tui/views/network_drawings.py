@@ -20,8 +20,8 @@ from bevel_tui.views.drawing import (
     OrganizationBox,
     find_worst,
 )
-from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
 from bevel_tui.views.situation.model import MapPlace, Situation
+from bevel_tui.views.snapshots.overview import ClusterRow, OrganizationRow, Overview
 
 #: maximum number of symbols for one role; validation refuses larger counts, but the user may have typed one
 _MAX_NODES = 100

@@ -28,9 +28,9 @@ from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.text.display.state_labels import Span, glyph, plural
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
-from bevel_tui.views.finding_groups import group_by_cause, summarize_cause
-from bevel_tui.views.finding_subject import is_lost_organization
-from bevel_tui.views.one_network import select_network
+from bevel_tui.views.findings.finding_groups import group_by_cause, summarize_cause
+from bevel_tui.views.findings.finding_subject import is_lost_organization
+from bevel_tui.views.snapshots.one_network import select_network
 
 if TYPE_CHECKING:
     from bevel_tui.records.checks import CheckResult

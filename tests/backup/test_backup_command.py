@@ -16,7 +16,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
-from bevel_tui.views.next_steps import suggest_for_open_items
+from bevel_tui.views.deployment.next_steps import suggest_for_open_items
 from tests.operations.deploy.commands import bevel_tui
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.asyncio(loop_scope="module")]

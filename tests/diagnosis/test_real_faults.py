@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK
 from bevel_tui.diagnosis.snapshot_file import load
-from bevel_tui.views.finding_subject import name_cause
+from bevel_tui.views.findings.finding_subject import name_cause
 
 REAL = Path(__file__).parent / "real"
 SNAPSHOTS = {path.name.removesuffix(".json.gz"): path for path in REAL.parents[1].rglob("*.json.gz")}

@@ -24,7 +24,7 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.deployment.run_progress import summarize_result
-from bevel_tui.views.host_table import list_check_problems
+from bevel_tui.views.hosts.host_table import list_check_problems
 from bevel_tui.views.report import facts, saved_runs
 from bevel_tui.views.report.stored_problems import load_problem
 from bevel_tui.views.state import RunView

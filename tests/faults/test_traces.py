@@ -21,7 +21,7 @@ from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.watch_cache import build_object
-from bevel_tui.views.host_table import list_check_problems
+from bevel_tui.views.hosts.host_table import list_check_problems
 from tests.deployed import with_deployed_copy
 
 SMALL = str(Path(__file__).with_name("small.yaml"))

@@ -23,7 +23,7 @@ from bevel_tui.plan.planned_claims import list_planned_claims
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
-from bevel_tui.views.effects import format_effect
+from bevel_tui.views.review.effects import format_effect
 from tests.laws import cases
 from tests.laws.fields import list_fields
 from tests.laws.world import World

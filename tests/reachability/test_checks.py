@@ -22,7 +22,7 @@ from bevel_tui.reachability.protocols import address_families
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import ClusterFact, Endpoint, ObjectRef
-from bevel_tui.views.host_rows import list_rows_by_origin
+from bevel_tui.views.hosts.host_rows import list_rows_by_origin
 from tests.reachability.probes import PROBES
 
 GATEWAY = "192.0.2.10"

@@ -13,7 +13,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.trace import HopAttempt, PathFacts, PathTrace
 from bevel_tui.text.display.state_labels import strip_styles
-from bevel_tui.views.problems import format_problem, from_check
+from bevel_tui.views.findings.problems import format_problem, from_check
 from bevel_tui.views.trace import draw_hops
 
 FACTS = PathFacts(

@@ -14,7 +14,7 @@ from bevel_tui.records.command_parsing import parse_command
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.faults.inject import activate_fault
-from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.snapshots.objects import ScreenSubject
 from tests.deployed import with_deployed_copy
 from tests.diagnosis.fixture_files import FIXTURES, read
 from tests.remedies.user import User

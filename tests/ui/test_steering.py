@@ -20,7 +20,7 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.widgets.dialog import Dialog
-from bevel_tui.views.endpoint_commands import call
+from bevel_tui.views.deployment.endpoint_commands import call
 from bevel_tui.views.state import RunView
 from tests.ui.deploy_user import Person
 from tests.ui.snapshot import running

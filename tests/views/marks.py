@@ -3,8 +3,8 @@
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.text.display.state_labels import CAUSE, SUSPECT
 from bevel_tui.views.network_drawings import describe_snapshot
-from bevel_tui.views.overview import overview
 from bevel_tui.views.situation.evaluate import evaluate_situations
+from bevel_tui.views.snapshots.overview import overview
 
 
 def draw_snapshot(snapshot):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui import api
-from bevel_tui.views.address_access import describe_access
+from bevel_tui.views.deployment.address_access import describe_access
 from tests.platforms.networks import besu
 
 ONE_CLUSTER = {

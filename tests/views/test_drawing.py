@@ -10,14 +10,14 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, DnsWaiting
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.views.deployment.next_steps import after
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import draw_action_items, write_sandbox_update
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawingPart, DrawnNode, OrganizationBox, Phase, draw, name_role
 from bevel_tui.views.network_drawings import describe_snapshot
-from bevel_tui.views.next_steps import after
-from bevel_tui.views.overview import overview
 from bevel_tui.views.report import facts, page
 from bevel_tui.views.situation.evaluate import evaluate_situations
+from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView
 from tests.stories import Story
 from tests.ui.dashboard.recorded import image_gone

@@ -16,12 +16,12 @@ from bevel_tui.platforms.common.quorums import NodeQuorum, Service
 from bevel_tui.records.ledger import NodeHeight
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.views.finding_groups import describe_cause, state_group_cause
+from bevel_tui.views.findings.finding_groups import describe_cause, state_group_cause
+from bevel_tui.views.findings.problems import from_finding
 from bevel_tui.views.local_findings import add_node_names
-from bevel_tui.views.overview import overview
-from bevel_tui.views.problems import from_finding
 from bevel_tui.views.report import facts
 from bevel_tui.views.situation.meters import name_scopes
+from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView
 from tests.diagnosis.ledger_snapshots import HEALTHY, TWO, describe, take
 from tests.diagnosis.snapshot_parts import NOW, cluster, meta

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.text.display.state_labels import glyph
-from bevel_tui.views.object_health import health
+from bevel_tui.views.snapshots.object_health import health
 
 READY = [{"type": "Ready", "status": "True"}]
 

@@ -4,9 +4,9 @@ import pytest
 
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas, measure
-from bevel_tui.views.host_matrix import MatrixColumns, evaluate_cell, explain_cell, group_rows, join_origins
-from bevel_tui.views.host_rows import HERE, HostRow
-from bevel_tui.views.host_table import evaluate_origins
+from bevel_tui.views.hosts.host_matrix import MatrixColumns, evaluate_cell, explain_cell, group_rows, join_origins
+from bevel_tui.views.hosts.host_rows import HERE, HostRow
+from bevel_tui.views.hosts.host_table import evaluate_origins
 
 
 def make_results(clusters):

@@ -7,8 +7,8 @@ from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
 from bevel_tui.reachability.probe_pod.script import HostProbe, ProbeLog
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.host_rows import list_rows_by_origin
-from bevel_tui.views.host_table import draw_table, list_check_problems, summarize_reachability
+from bevel_tui.views.hosts.host_rows import list_rows_by_origin
+from bevel_tui.views.hosts.host_table import draw_table, list_check_problems, summarize_reachability
 
 A, B, GATEWAY = "a.org.west.test", "b.org.west.test", "192.0.2.2"
 

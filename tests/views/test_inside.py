@@ -8,7 +8,7 @@ from bevel_tui import api
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.views.deployment.release_tree import ReleaseRow, releases
-from bevel_tui.views.overview import OverviewPlace, places
+from bevel_tui.views.snapshots.overview import OverviewPlace, places
 from tests.ui.dashboard.recorded import POD, healthy, image_gone
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bevel_tui import api
 from bevel_tui.records.events import RunFinished
-from bevel_tui.views.next_steps import after
+from bevel_tui.views.deployment.next_steps import after
 
 
 def finished(outcome: str, exit_code: int) -> RunFinished:

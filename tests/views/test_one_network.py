@@ -7,9 +7,9 @@ from dataclasses import replace
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Facts, Finding
 from bevel_tui.records.snapshot import ChangedObject, LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot
-from bevel_tui.views.finding_groups import describe_harmless_changes
-from bevel_tui.views.one_network import select_network
-from bevel_tui.views.overview import overview
+from bevel_tui.views.findings.finding_groups import describe_harmless_changes
+from bevel_tui.views.snapshots.one_network import select_network
+from bevel_tui.views.snapshots.overview import overview
 from tests.ui.dashboard.recorded import healthy
 
 

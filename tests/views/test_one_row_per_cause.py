@@ -10,7 +10,7 @@ from bevel_tui.sandbox.name_server import NameServer
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.deployment.run_problems import draw_action_items, list_run_problems
-from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause
+from bevel_tui.views.findings.finding_groups import describe_cause, describe_locations, group_by_cause
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.state import RunView
 from tests.stories import Story

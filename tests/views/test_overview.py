@@ -10,8 +10,8 @@ from bevel_tui import api
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, Snapshot
 from bevel_tui.views.deployment import release_tree
-from bevel_tui.views.object_health import ObjectHealth
-from bevel_tui.views.overview import Overview, belongs, overview, places, summarize_metrics, worst
+from bevel_tui.views.snapshots.object_health import ObjectHealth
+from bevel_tui.views.snapshots.overview import Overview, belongs, overview, places, summarize_metrics, worst
 from tests.ui.dashboard.recorded import checked, cluster_dead, healthy, image_gone
 
 

@@ -2,9 +2,9 @@
 
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.host_rows import list_rows_by_origin
-from bevel_tui.views.host_table import draw_table
-from bevel_tui.views.problems import draw_problem
+from bevel_tui.views.findings.problems import draw_problem
+from bevel_tui.views.hosts.host_rows import list_rows_by_origin
+from bevel_tui.views.hosts.host_table import draw_table
 from bevel_tui.views.state import RunView
 from tests.ui.runs import recording
 

@@ -5,7 +5,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.problems import draw_problem, format_problem, from_finding, merge_equal
+from bevel_tui.views.findings.problems import draw_problem, format_problem, from_finding, merge_equal
 
 
 def test_equal_causes_become_one_problem_with_all_places():

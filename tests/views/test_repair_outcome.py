@@ -13,7 +13,7 @@ from bevel_tui.views.dashboard.repair_outcome import (
     find_targets,
 )
 from bevel_tui.views.network_state import evaluate_networks
-from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.snapshots.objects import ScreenSubject
 from tests.ui.dashboard.recorded import healthy, scaled_to_zero, unasked
 
 

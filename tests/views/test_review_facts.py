@@ -8,7 +8,7 @@ from bevel_tui.network.fatal_losses import describe_cluster_losses
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.views import review_facts
+from bevel_tui.views.review import review_facts
 from tests.deployed import with_deployed_copy
 
 

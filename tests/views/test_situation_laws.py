@@ -24,9 +24,9 @@ from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.network_drawings import describe_snapshot
-from bevel_tui.views.overview import overview
 from bevel_tui.views.situation.chains import list_cluster_chains
 from bevel_tui.views.situation.evaluate import evaluate_situations
+from bevel_tui.views.snapshots.overview import overview
 from tests.diagnosis.fixture_files import FILES, read
 from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, TWO, besu_pages, describe, each, take
 from tests.ui.dashboard.recorded import healthy

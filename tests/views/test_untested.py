@@ -16,10 +16,10 @@ from bevel_tui.reachability.check_kind import category_of
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.views.checks import cells
 from bevel_tui.views.dashboard.link_tests import LinkTests
-from bevel_tui.views.host_rows import list_rows_by_origin
-from bevel_tui.views.host_table import evaluate_origin, summarize_reachability
+from bevel_tui.views.hosts.host_rows import list_rows_by_origin
+from bevel_tui.views.hosts.host_table import evaluate_origin, summarize_reachability
 from bevel_tui.views.network_state import WATCH, evaluate_networks
-from bevel_tui.views.overview import overview
+from bevel_tui.views.snapshots.overview import overview
 from tests.diagnosis.ledger_snapshots import CUT, HEALTHY, TWO, describe, take
 from tests.ui.dashboard import recorded
 

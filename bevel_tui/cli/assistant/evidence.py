@@ -26,8 +26,8 @@ from bevel_tui.operations.watch.read_evidence import open_reader
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeEvent, KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
-from bevel_tui.views.object_health import health
 from bevel_tui.views.report.assistant_text import bound_lines, describe_findings, describe_nodes, mask_lines
+from bevel_tui.views.snapshots.object_health import health
 
 #: Maximum size of a response, in bytes.
 LIMIT = 16_000

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.cli.output.text_stream import fit_to_terminal, print_text
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.confirmation_text import targets
+from bevel_tui.views.review.confirmation_text import targets
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

@@ -14,7 +14,7 @@ from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.records.events import AnyEvent
-    from bevel_tui.views.next_steps import NextStep
+    from bevel_tui.views.deployment.next_steps import NextStep
     from bevel_tui.views.state import RunView
 
 
@@ -23,7 +23,7 @@ def suggest_path_export() -> tuple[NextStep, ...]:
 
     Without that step, the other suggested commands would not be found.
     """
-    from bevel_tui.views.next_steps import NextStep
+    from bevel_tui.views.deployment.next_steps import NextStep
 
     program = Path(sys.argv[0])
     if os.name == "nt" or program.name != "bevel-tui" or shutil.which(program.name):

@@ -25,10 +25,10 @@ from bevel_tui.sandbox.practice import (
     stop_ledger,
 )
 from bevel_tui.views.demo_guide import describe_client
-from bevel_tui.views.finding_groups import describe_cause
+from bevel_tui.views.findings.finding_groups import describe_cause
+from bevel_tui.views.findings.problems import list_paragraphs
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.network_state import evaluate_networks
-from bevel_tui.views.problems import list_paragraphs
 from bevel_tui.views.state import RunView
 
 #: How long to wait for the diagnosis to reflect a fault or a repair. It is generous to allow for busy machines.

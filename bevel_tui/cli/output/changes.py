@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.change_list import draw_effects, draw_headline, draw_preview, is_blocked
+from bevel_tui.views.review.change_list import draw_effects, draw_headline, draw_preview, is_blocked
 
 if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Change, Difference, Preview

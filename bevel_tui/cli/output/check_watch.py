@@ -12,8 +12,8 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.text.display.state_labels import style, word
 from bevel_tui.text.display.time_formats import time_of_day
 from bevel_tui.views.checks import about, ordered
-from bevel_tui.views.host_rows import is_bad
-from bevel_tui.views.problems import from_check
+from bevel_tui.views.findings.problems import from_check
+from bevel_tui.views.hosts.host_rows import is_bad
 
 Key = tuple[str, str, str, str]
 

@@ -19,10 +19,10 @@ from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, Span, clean, plural, strip_styles, word
 from bevel_tui.text.display.text_width import Canvas, wrap
-from bevel_tui.views import host_table
 from bevel_tui.views.checks import about, cells, format_phases, ordered
-from bevel_tui.views.host_rows import HostRow, fold_rows, is_bad, list_rows_by_origin
-from bevel_tui.views.problems import draw_problem, from_check
+from bevel_tui.views.findings.problems import draw_problem, from_check
+from bevel_tui.views.hosts import host_table
+from bevel_tui.views.hosts.host_rows import HostRow, fold_rows, is_bad, list_rows_by_origin
 
 JSON_VERSION = 1
 

@@ -16,9 +16,14 @@ from bevel_tui.records.checks import CheckResult, name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.text.display.state_labels import few, plural
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
-from bevel_tui.views.finding_subject import locate_subject, name_cause
-from bevel_tui.views.problems import list_paragraphs
+from bevel_tui.views.findings.finding_groups import (
+    describe_cause,
+    describe_locations,
+    group_by_cause,
+    list_consequences,
+)
+from bevel_tui.views.findings.finding_subject import locate_subject, name_cause
+from bevel_tui.views.findings.problems import list_paragraphs
 
 #: Without `-o wide`, how many causes are shown with their fix, and how many more get a single line.
 _MAX_EXPLAINED = 3

@@ -12,7 +12,7 @@ from bevel_tui.records.errors import BevelError, Code
 
 def show(error: BevelError, stream: TextIO | None = None, *, colour: str = "auto", is_warning: bool = False) -> None:
     """Print the error. The caller sets the exit code."""
-    from bevel_tui.views.problems import from_error
+    from bevel_tui.views.findings.problems import from_error
 
     target = stream if stream is not None else sys.stderr
     printer = TextStream(target, wants_colour(colour, target, os.environ))

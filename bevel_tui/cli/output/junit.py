@@ -10,7 +10,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.display.tally import count_outcomes
 from bevel_tui.views.checks import about, ordered, read_outcome
-from bevel_tui.views.problems import format_problem, from_check
+from bevel_tui.views.findings.problems import format_problem, from_check
 
 
 def to_junit(results: Sequence[CheckResult], *, network: str) -> str:

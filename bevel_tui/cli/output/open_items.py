@@ -6,8 +6,8 @@ from collections.abc import Mapping
 
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.open_items import OpenAction
-from bevel_tui.views.next_steps import NextStep
-from bevel_tui.views.open_items import TITLE
+from bevel_tui.views.deployment.next_steps import NextStep
+from bevel_tui.views.deployment.open_items import TITLE
 from bevel_tui.views.state import RunView
 
 

@@ -19,14 +19,14 @@ from bevel_tui.cli.output.summary import describe_verdict
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import RunFinished
 from bevel_tui.text.display.state_labels import Line, glyph, plural
-from bevel_tui.views import next_steps
-from bevel_tui.views.address_access import describe_access
 from bevel_tui.views.checks import choose_ledger_state, ledger
+from bevel_tui.views.deployment import next_steps
+from bevel_tui.views.deployment.address_access import describe_access
+from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_results import collect_results
-from bevel_tui.views.host_rows import list_rows_by_origin
-from bevel_tui.views.host_table import summarize_reachability
-from bevel_tui.views.next_steps import NextStep
+from bevel_tui.views.hosts.host_rows import list_rows_by_origin
+from bevel_tui.views.hosts.host_table import summarize_reachability
 from bevel_tui.views.state import RunView
 
 #: Rows available for the lists, leaving space for the result and the next shell prompt.

@@ -26,10 +26,10 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.display.state_labels import few, plural
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
-from bevel_tui.views.finding_groups import describe_harmless_changes, group_by_cause, state_group_cause
+from bevel_tui.views.findings.finding_groups import describe_harmless_changes, group_by_cause, state_group_cause
 from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, evaluate_networks, has_failed_checks
-from bevel_tui.views.one_network import select_network
-from bevel_tui.views.overview import Overview
+from bevel_tui.views.snapshots.one_network import select_network
+from bevel_tui.views.snapshots.overview import Overview
 
 JSON_VERSION = 1
 _MAX_CAUSES = 3

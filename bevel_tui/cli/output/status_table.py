@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.text.display.state_labels import Span, plural
-from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
+from bevel_tui.views.snapshots.overview import ClusterRow, OrganizationRow, Overview
 
 
 def print_organizations(printer: TextStream, overview: Overview, network: str, *, wide: bool) -> None:

@@ -15,17 +15,17 @@ from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Span, few, plural, word
 from bevel_tui.text.display.time_formats import duration
-from bevel_tui.views.address_access import describe_access
 from bevel_tui.views.checks import cells
+from bevel_tui.views.deployment.address_access import describe_access
 from bevel_tui.views.deployment.check_causes import list_check_causes
+from bevel_tui.views.deployment.endpoint_commands import name_endpoint
+from bevel_tui.views.deployment.next_steps import NextStep, lines
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_problems import list_run_problems, list_step_problems
 from bevel_tui.views.deployment.run_progress import count_steps, summarize_result
 from bevel_tui.views.deployment.run_results import REPORT_NOT_SAVED, collect_results
-from bevel_tui.views.endpoint_commands import name_endpoint
-from bevel_tui.views.host_table import list_check_problems
-from bevel_tui.views.next_steps import NextStep, lines
-from bevel_tui.views.problems import from_run
+from bevel_tui.views.findings.problems import from_run
+from bevel_tui.views.hosts.host_table import list_check_problems
 from bevel_tui.views.run_parts import BAD, refused
 from bevel_tui.views.state import RunView
 

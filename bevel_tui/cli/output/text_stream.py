@@ -22,7 +22,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Span, clean, draw_sign, glyph, strip_styles, style, word
 
 if TYPE_CHECKING:
-    from bevel_tui.views.problems import Paragraph
+    from bevel_tui.views.findings.problems import Paragraph
 
 
 def is_terminal(stream: TextIO) -> bool:
@@ -126,7 +126,7 @@ class TextStream:
 
     def problem(self, problem: Problem, *, evidence: bool = True, heading: Span | None = None, indent: int = 0) -> None:
         """Write a problem. If `heading` is given, it replaces the symbol and code, and plain labels are used."""
-        from bevel_tui.views.problems import PLAIN, list_paragraphs
+        from bevel_tui.views.findings.problems import PLAIN, list_paragraphs
 
         if heading is None:
             paragraphs = list_paragraphs(problem, unicode=self.unicode, evidence=evidence)

@@ -31,7 +31,7 @@ from bevel_tui.ui.widgets.dialog import show_dialog
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.yaml_text import yaml_content
-from bevel_tui.views.problems import format_error
+from bevel_tui.views.findings.problems import format_error
 
 if TYPE_CHECKING:
     from bevel_tui.interop.adoption.releases_to_networks import Adopted, RunningNetwork

@@ -30,8 +30,8 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import notify_errors
 from bevel_tui.ui.widgets.table import Table
 from bevel_tui.views.deployment.run_problems import list_record_texts
-from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.problems import format_problem, from_finding
+from bevel_tui.views.findings.problems import format_problem, from_finding
+from bevel_tui.views.snapshots.objects import ScreenSubject
 
 ACT = Binding("a", "act", "Actions", id="dashboard.act", tooltip="Choose an action, then confirm it")
 #: Bindings for screens that list objects or findings

@@ -19,7 +19,7 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import notify_errors, show_dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.wizard.file_dialog import FileDialog
-from bevel_tui.views.endpoint_commands import call, draw_endpoints, find_loopbacks
+from bevel_tui.views.deployment.endpoint_commands import call, draw_endpoints, find_loopbacks
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

@@ -20,10 +20,15 @@ from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen, subj
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
-from bevel_tui.views.finding_subject import is_traced_cause, locate_subject, name_cause, name_subject
-from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.problems import draw_problem
+from bevel_tui.views.findings.finding_groups import (
+    describe_cause,
+    describe_locations,
+    group_by_cause,
+    list_consequences,
+)
+from bevel_tui.views.findings.finding_subject import is_traced_cause, locate_subject, name_cause, name_subject
+from bevel_tui.views.findings.problems import draw_problem
+from bevel_tui.views.snapshots.objects import ScreenSubject
 
 
 class FindingScreen(SourceScreen):

@@ -35,9 +35,9 @@ from bevel_tui.views.dashboard.incident_lines import (
     draw_rule,
 )
 from bevel_tui.views.dashboard.node_rows import find_main_container
-from bevel_tui.views.objects import ScreenSubject, find_pods
-from bevel_tui.views.problems import draw_problem, from_error
+from bevel_tui.views.findings.problems import draw_problem, from_error
 from bevel_tui.views.situation.model import CausalChain, ChainLink, Situation
+from bevel_tui.views.snapshots.objects import ScreenSubject, find_pods
 
 _MIN_WIDTH_FOR_SIDE = 120
 #: From the most to the least spacious layout: a line for each meter, blank lines, and the lines for a cause

@@ -16,7 +16,7 @@ from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS, ObjectScreen
 from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, Tab
 from bevel_tui.ui.palette import PaletteCommand
-from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.snapshots.objects import ScreenSubject
 
 #: kubectl's short names, which k9s users are used to typing
 _SHORT_NAMES = {

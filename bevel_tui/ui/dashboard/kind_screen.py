@@ -12,8 +12,8 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.base_screen import INSPECT, RowTable, SourceScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.table import Row, Table, plain_cell, state_cell
-from bevel_tui.views import object_health
-from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.snapshots import object_health
+from bevel_tui.views.snapshots.objects import ScreenSubject
 
 
 class KindScreen(SourceScreen):

@@ -25,9 +25,9 @@ from bevel_tui.ui.widgets.dialog import (
     show_choice_dialog,
 )
 from bevel_tui.views.checks import is_closable
-from bevel_tui.views.one_network import find_network_name
-from bevel_tui.views.open_items import choose_verb
+from bevel_tui.views.deployment.open_items import choose_verb
 from bevel_tui.views.report.assistant_text import write_prompt
+from bevel_tui.views.snapshots.one_network import find_network_name
 
 if TYPE_CHECKING:
     from bevel_tui.ui.wizard.network_actions import NetworkActions

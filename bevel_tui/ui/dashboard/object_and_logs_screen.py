@@ -30,8 +30,8 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.ui.yaml_text import yaml_lines
-from bevel_tui.views.objects import ScreenSubject, describe_object, find_containers
 from bevel_tui.views.report.recorded_logs import find_recorded
+from bevel_tui.views.snapshots.objects import ScreenSubject, describe_object, find_containers
 
 #: The object kinds that this screen can display
 OBJECTS = frozenset(

@@ -21,8 +21,8 @@ from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
 from bevel_tui.views.deployment.release_tree import ObjectRow, ReleaseRow, releases
-from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.overview import OverviewPlace, belongs
+from bevel_tui.views.snapshots.objects import ScreenSubject
+from bevel_tui.views.snapshots.overview import OverviewPlace, belongs
 
 _WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet", "Job", "Pod")
 _RANKS = {kind: rank for rank, kind in enumerate(_WORKLOADS)}

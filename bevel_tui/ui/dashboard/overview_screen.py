@@ -55,11 +55,11 @@ from bevel_tui.views.dashboard.node_rows import NodeRow
 from bevel_tui.views.dashboard.place_details import index_places
 from bevel_tui.views.dashboard.repair_outcome import draw_outcome
 from bevel_tui.views.dashboard.state_lines import draw_notes, draw_states
+from bevel_tui.views.deployment.open_items import draw_open_line
 from bevel_tui.views.drawing import DrawingPart
 from bevel_tui.views.network_drawings import describe_snapshot
-from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.open_items import draw_open_line
-from bevel_tui.views.overview import ClusterRow, OrganizationRow
+from bevel_tui.views.snapshots.objects import ScreenSubject
+from bevel_tui.views.snapshots.overview import ClusterRow, OrganizationRow
 
 #: Seconds after a key or a click in which the tab does not change by itself
 _BUSY_SECONDS = 10.0

@@ -36,18 +36,18 @@ from bevel_tui.tasks import gather_all
 from bevel_tui.text.shell import quoted
 from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
 from bevel_tui.ui.palette import PaletteCommand
-from bevel_tui.views import objects
 from bevel_tui.views.dashboard.changes import ChangeEntry, ChangeHistory
 from bevel_tui.views.dashboard.link_tests import LinkTests
 from bevel_tui.views.dashboard.recorded_backups import list_backed_up
 from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, RepairOutcome, evaluate_repair, find_targets
 from bevel_tui.views.local_findings import adapt_findings, use_own_preset
 from bevel_tui.views.network_state import NetworkState, list_unfinished
-from bevel_tui.views.one_network import find_network_name, select_network
-from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.situation.chains import list_cluster_chains
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import CausalChain, Situation
+from bevel_tui.views.snapshots import objects
+from bevel_tui.views.snapshots.one_network import find_network_name, select_network
+from bevel_tui.views.snapshots.overview import Overview, overview
 
 if TYPE_CHECKING:
     from bevel_tui.operations.watch.watch import Watching

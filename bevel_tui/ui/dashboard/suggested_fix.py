@@ -17,8 +17,8 @@ from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, format_action_label, list_common_fixes
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
-from bevel_tui.views.finding_groups import describe_cause
-from bevel_tui.views.problems import draw_problem
+from bevel_tui.views.findings.finding_groups import describe_cause
+from bevel_tui.views.findings.problems import draw_problem
 
 
 def get_key(widget: Widget, action: str) -> str:

@@ -25,8 +25,8 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.tabs import TabChosen
 from bevel_tui.views.dashboard.node_rows import list_node_rows
 from bevel_tui.views.dashboard.state_lines import draw_states
-from bevel_tui.views.host_rows import HostRow
-from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.hosts.host_rows import HostRow
+from bevel_tui.views.snapshots.objects import ScreenSubject
 
 
 class WatchedReachability(ReachabilityScreen, NetworkScreen):

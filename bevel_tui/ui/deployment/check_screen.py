@@ -17,8 +17,8 @@ from bevel_tui.text.display.state_labels import Line, clean, draw_sign
 from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.ui.themes import join_lines
 from bevel_tui.views.checks import about, format_phases
-from bevel_tui.views.host_rows import is_bad
-from bevel_tui.views.problems import draw_problem, from_check
+from bevel_tui.views.findings.problems import draw_problem, from_check
+from bevel_tui.views.hosts.host_rows import is_bad
 
 _MAX_WIDTH = 110
 

@@ -19,10 +19,10 @@ from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.tabs import TabbedLines
-from bevel_tui.views import host_matrix
 from bevel_tui.views.checks import rank_clusters
-from bevel_tui.views.host_matrix import MatrixColumns, MatrixRow
-from bevel_tui.views.host_rows import HERE, HostRow, is_bad, list_rows_by_origin
+from bevel_tui.views.hosts import host_matrix
+from bevel_tui.views.hosts.host_matrix import MatrixColumns, MatrixRow
+from bevel_tui.views.hosts.host_rows import HERE, HostRow, is_bad, list_rows_by_origin
 
 #: The minimum height at which the details below the table list every hop on the path to a host
 _MIN_TALL_HEIGHT = 22

@@ -21,13 +21,13 @@ from bevel_tui.ui.text_screen import TextScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.checks import ledger, ordered
+from bevel_tui.views.deployment.endpoint_commands import call, draw_connection_help
 from bevel_tui.views.deployment.run_drawing import describe_reachability
 from bevel_tui.views.deployment.run_panels import ledger_line
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
-from bevel_tui.views.endpoint_commands import call, draw_connection_help
-from bevel_tui.views.host_table import summarize_reachability
-from bevel_tui.views.problems import draw_problem
+from bevel_tui.views.findings.problems import draw_problem
+from bevel_tui.views.hosts.host_table import summarize_reachability
 from bevel_tui.views.run_parts import DONE
 from bevel_tui.views.state import RunView
 

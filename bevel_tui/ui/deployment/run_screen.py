@@ -37,14 +37,14 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views.deployment import run_panels, run_problems
+from bevel_tui.views.deployment.endpoint_commands import call
+from bevel_tui.views.deployment.open_items import choose_verb, draw_open_items
 from bevel_tui.views.deployment.run_activity import draw_activity, draw_recent_logs
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import is_sandbox_creating_records, list_open_domains, write_sandbox_update
 from bevel_tui.views.deployment.run_progress import draw_past_result, draw_progress
 from bevel_tui.views.deployment.run_topics import qualify_step_name
-from bevel_tui.views.endpoint_commands import call
-from bevel_tui.views.open_items import choose_verb, draw_open_items
-from bevel_tui.views.problems import format_problem
+from bevel_tui.views.findings.problems import format_problem
 from bevel_tui.views.run_parts import BAD, StepView
 
 #: Seconds between redraws

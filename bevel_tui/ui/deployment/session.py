@@ -26,10 +26,10 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import AnyEvent, Notice, RunFinished
 from bevel_tui.records.steps import CheckStep
 from bevel_tui.text.address_names import is_placeholder
+from bevel_tui.views.deployment.endpoint_commands import find_loopbacks
+from bevel_tui.views.deployment.next_steps import NextStep, after
 from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.deployment.run_results import REPORT_NOT_SAVED
-from bevel_tui.views.endpoint_commands import find_loopbacks
-from bevel_tui.views.next_steps import NextStep, after
 from bevel_tui.views.run_parts import make_last_event
 from bevel_tui.views.state import RunView
 

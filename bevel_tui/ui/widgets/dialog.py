@@ -24,7 +24,7 @@ from textual.widgets import Button, Input, Static
 from textual.worker import active_worker
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.views.problems import format_error
+from bevel_tui.views.findings.problems import format_error
 
 Result = TypeVar("Result")
 _KEY_NAMES = {"escape": "esc", "pagedown": "page down"}

@@ -35,7 +35,7 @@ from bevel_tui.ui.wizard.drafts import Source
 from bevel_tui.ui.wizard.preview import MIN_WIDTH_FOR_SIDE_PREVIEW
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
-from bevel_tui.views.problems import format_error
+from bevel_tui.views.findings.problems import format_error
 
 #: Seconds to batch survey results before drawing them
 _BATCH_SECONDS = 0.05

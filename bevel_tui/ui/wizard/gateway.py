@@ -18,7 +18,7 @@ from bevel_tui.ui.widgets.card import Card
 from bevel_tui.ui.widgets.choice import CHOICE_LABEL_WIDTH, Choice, ListedChoice
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.wizard.step import StepScreen
-from bevel_tui.views.plan_needs import list_firewall_tasks
+from bevel_tui.views.review.plan_needs import list_firewall_tasks
 
 _TYPE: YamlPath = ("gateway", "type")
 _EDITION: YamlPath = ("gateway", "edition")

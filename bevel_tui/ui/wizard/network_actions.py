@@ -46,10 +46,10 @@ from bevel_tui.ui.widgets.dialog import (
 from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
-from bevel_tui.views.change_list import list_preview_lines
-from bevel_tui.views.confirmation_text import targets
-from bevel_tui.views.effects import format_effect, list_needed_names
 from bevel_tui.views.network_state import RESUME, NetworkState
+from bevel_tui.views.review.change_list import list_preview_lines
+from bevel_tui.views.review.confirmation_text import targets
+from bevel_tui.views.review.effects import format_effect, list_needed_names
 
 if TYPE_CHECKING:
     from textual.app import App

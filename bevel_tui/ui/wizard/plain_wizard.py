@@ -43,9 +43,9 @@ from bevel_tui.text.display.state_labels import Line, clean, plural, strip_style
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_fact, wrap_text
 from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, OFFERED_SANDBOX_CONTEXTS, SANDBOX_CONTEXTS, Setup
-from bevel_tui.views import review_facts
-from bevel_tui.views.plan_needs import draw_needs
-from bevel_tui.views.problems import format_error
+from bevel_tui.views.findings.problems import format_error
+from bevel_tui.views.review import review_facts
+from bevel_tui.views.review.plan_needs import draw_needs
 
 #: A (value, label) pair
 Choice = tuple[str, str]

@@ -48,13 +48,13 @@ from bevel_tui.ui.wizard.editor import edit_preset
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen, create_step_screen
 from bevel_tui.ui.yaml_text import yaml_content
-from bevel_tui.views import review_facts
-from bevel_tui.views.change_list import draw_effects, draw_review, is_blocked
-from bevel_tui.views.confirmation_text import targets
 from bevel_tui.views.drawing import Drawing
-from bevel_tui.views.effects import list_needed_names
-from bevel_tui.views.plan_needs import draw_needs
-from bevel_tui.views.problems import format_error
+from bevel_tui.views.findings.problems import format_error
+from bevel_tui.views.review import review_facts
+from bevel_tui.views.review.change_list import draw_effects, draw_review, is_blocked
+from bevel_tui.views.review.confirmation_text import targets
+from bevel_tui.views.review.effects import list_needed_names
+from bevel_tui.views.review.plan_needs import draw_needs
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions

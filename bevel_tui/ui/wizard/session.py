@@ -518,7 +518,7 @@ class Setup:
     async def read_forecast(self, network: Network) -> Forecast:
         """Return what a deployment would use now, or the estimate with a warning if the clusters cannot be read."""
         from bevel_tui.api import previews
-        from bevel_tui.views.review_facts import add_read_error
+        from bevel_tui.views.review.review_facts import add_read_error
 
         try:
             return await previews.read_forecast(self.adapt_network(network), self.make_options(journal=False))
@@ -528,7 +528,7 @@ class Setup:
     @property
     def can_read_clusters(self) -> bool:
         """Whether the clusters exist, and the survey has found none that is unreachable or needs a login."""
-        from bevel_tui.views.confirmation_text import targets
+        from bevel_tui.views.review.confirmation_text import targets
 
         network = self.draft.evaluate().network
         if network is None or self.is_local:

@@ -35,8 +35,8 @@ from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.wizard.saving import PresetSaver
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import create_step_screen
-from bevel_tui.views.change_list import is_blocked
-from bevel_tui.views.effects import list_effect_rows, rank_effects
+from bevel_tui.views.review.change_list import is_blocked
+from bevel_tui.views.review.effects import list_effect_rows, rank_effects
 
 if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Preview

@@ -17,7 +17,7 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.text_screen import TextScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.problems import draw_problem, from_error
+from bevel_tui.views.findings.problems import draw_problem, from_error
 
 _HELP = "Press y to copy the equivalent command."
 

@@ -16,10 +16,10 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import parse_time
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.time_formats import format_period
-from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.situation.chains import describe_manual_change
 from bevel_tui.views.situation.model import MarkedNode, Situation
 from bevel_tui.views.situation.periods import convert_time
+from bevel_tui.views.snapshots.objects import ScreenSubject
 
 #: The maximum number of changes to keep
 _KEPT = 500

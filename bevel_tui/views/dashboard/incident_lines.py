@@ -11,7 +11,7 @@ from bevel_tui.text.display.state_labels import Line, Span, glyph, style
 from bevel_tui.text.display.text_width import Canvas, command, measure, wrap, wrap_briefly, wrap_fact
 from bevel_tui.text.display.time_formats import format_moment, format_period
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.problems import EFFECTS, has_separate_command
+from bevel_tui.views.findings.problems import EFFECTS, has_separate_command
 from bevel_tui.views.situation.model import CausalChain, ChainLink, QuorumMeter, Situation
 from bevel_tui.views.trace import describe_working_hops, draw_hops
 

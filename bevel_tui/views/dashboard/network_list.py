@@ -16,15 +16,15 @@ from bevel_tui.text.display.time_formats import format_time_left
 from bevel_tui.views.checks import is_closable, list_exposures
 from bevel_tui.views.dashboard.node_rows import NodeRow, count_nodes, list_node_rows
 from bevel_tui.views.drawing import Drawing
-from bevel_tui.views.finding_groups import group_by_cause
-from bevel_tui.views.finding_subject import name_cause
+from bevel_tui.views.findings.finding_groups import group_by_cause
+from bevel_tui.views.findings.finding_subject import name_cause
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, list_unfinished
-from bevel_tui.views.one_network import select_network
-from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import Situation
+from bevel_tui.views.snapshots.one_network import select_network
+from bevel_tui.views.snapshots.overview import Overview, overview
 
 
 @dataclass(frozen=True, slots=True)

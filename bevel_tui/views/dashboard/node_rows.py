@@ -9,9 +9,15 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import ContainerSpec, Pod
 from bevel_tui.records.snapshot import PlannedEndpoint, Snapshot
 from bevel_tui.text.display.time_formats import format_age
-from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.overview import OrganizationRow, Overview, find_network, list_node_metrics, summarize_metrics
 from bevel_tui.views.situation.model import MarkedNode, NodeCondition, Situation
+from bevel_tui.views.snapshots.objects import ScreenSubject
+from bevel_tui.views.snapshots.overview import (
+    OrganizationRow,
+    Overview,
+    find_network,
+    list_node_metrics,
+    summarize_metrics,
+)
 
 
 @dataclass(frozen=True, slots=True)

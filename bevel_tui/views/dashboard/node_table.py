@@ -18,7 +18,7 @@ from bevel_tui.text.display.time_formats import format_time_left
 from bevel_tui.views.dashboard.node_rows import NodeRow
 from bevel_tui.views.dashboard.pod_usage import Usage, UsageHistory, draw_cpu_trend, format_cpu, format_memory
 from bevel_tui.views.drawing import name_role
-from bevel_tui.views.overview import list_node_metrics
+from bevel_tui.views.snapshots.overview import list_node_metrics
 
 #: the title of the CPU chart, which is read together with the column before it
 _TREND = " "

@@ -10,7 +10,7 @@ from rich.cells import cell_len
 from bevel_tui.text.display.state_labels import Line, plural, style, word
 from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.views.drawing import DrawingPart, RenderedDrawing
-from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview
+from bevel_tui.views.snapshots.overview import ClusterRow, OrganizationRow, Overview
 
 PlaceRow = ClusterRow | OrganizationRow
 #: The name of the row for a cluster's gateway and other shared components. No organization can have it.

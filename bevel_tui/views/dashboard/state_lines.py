@@ -12,7 +12,7 @@ from bevel_tui.text.display.text_width import Canvas, measure, wrap_briefly
 from bevel_tui.text.display.time_formats import format_period
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import list_exposures
-from bevel_tui.views.finding_groups import describe_harmless_changes
+from bevel_tui.views.findings.finding_groups import describe_harmless_changes
 from bevel_tui.views.network_state import RESUME
 from bevel_tui.views.situation.model import Situation
 

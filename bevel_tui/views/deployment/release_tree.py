@@ -15,8 +15,8 @@ from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot
-from bevel_tui.views.object_health import ObjectHealth, health
-from bevel_tui.views.overview import OverviewPlace, list_planned_releases
+from bevel_tui.views.snapshots.object_health import ObjectHealth, health
+from bevel_tui.views.snapshots.overview import OverviewPlace, list_planned_releases
 
 #: the kinds of objects to show, in display order
 KINDS = (

@@ -6,7 +6,7 @@ from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.effects import Effect
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.change_list import RowState, count_rows, draw_rows
+from bevel_tui.views.review.change_list import RowState, count_rows, draw_rows
 from bevel_tui.views.run_parts import DONE, refused
 from bevel_tui.views.state import RunView
 

@@ -26,7 +26,7 @@ from bevel_tui.views.drawing import (
     find_worst,
     name_role,
 )
-from bevel_tui.views.host_rows import HERE, list_rows_by_origin
+from bevel_tui.views.hosts.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, StepView
 from bevel_tui.views.state import RunView
 

@@ -20,9 +20,9 @@ from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_problems import TALL, list_step_problems
 from bevel_tui.views.deployment.run_results import collect_results
-from bevel_tui.views.host_rows import list_rows_by_origin
-from bevel_tui.views.host_table import summarize_reachability
-from bevel_tui.views.problems import draw_problem
+from bevel_tui.views.findings.problems import draw_problem
+from bevel_tui.views.hosts.host_rows import list_rows_by_origin
+from bevel_tui.views.hosts.host_table import summarize_reachability
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
 from bevel_tui.views.state import RunView
 

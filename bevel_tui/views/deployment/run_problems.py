@@ -17,9 +17,9 @@ from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.check_causes import list_check_causes
 from bevel_tui.views.deployment.run_topics import qualify_step_name
-from bevel_tui.views.finding_normalization import normalize_sentence
-from bevel_tui.views.host_table import list_check_problems
-from bevel_tui.views.problems import draw_problem_frame, from_check, from_finding, from_run, merge_equal
+from bevel_tui.views.findings.finding_normalization import normalize_sentence
+from bevel_tui.views.findings.problems import draw_problem_frame, from_check, from_finding, from_run, merge_equal
+from bevel_tui.views.hosts.host_table import list_check_problems
 from bevel_tui.views.run_parts import BAD, StepView, refused
 from bevel_tui.views.state import RunView
 

@@ -15,8 +15,8 @@ from bevel_tui.views.deployment.run_changes import list_row_states
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
-from bevel_tui.views.host_rows import HERE, list_rows_by_origin
-from bevel_tui.views.host_table import draw_reachability_summary, draw_table, list_check_problems
+from bevel_tui.views.hosts.host_rows import HERE, list_rows_by_origin
+from bevel_tui.views.hosts.host_table import draw_reachability_summary, draw_table, list_check_problems
 from bevel_tui.views.report.stored_problems import dump_problem
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView
 from bevel_tui.views.state import RunView

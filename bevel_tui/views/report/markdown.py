@@ -8,8 +8,8 @@ from collections.abc import Iterable, Mapping
 from bevel_tui.records.objects import JsonView
 from bevel_tui.text.display.state_labels import clean, word
 from bevel_tui.text.display.time_formats import duration
-from bevel_tui.views.address_access import describe_reported_access
-from bevel_tui.views.problems import format_problem
+from bevel_tui.views.deployment.address_access import describe_reported_access
+from bevel_tui.views.findings.problems import format_problem
 from bevel_tui.views.report.stored_problems import load_problem
 
 #: characters that have a special meaning in Markdown

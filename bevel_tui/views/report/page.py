@@ -14,8 +14,8 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import clean, plural, word
 from bevel_tui.text.display.tally import count_outcomes
 from bevel_tui.text.display.time_formats import duration
-from bevel_tui.views.address_access import describe_reported_access
-from bevel_tui.views.problems import format_problem
+from bevel_tui.views.deployment.address_access import describe_reported_access
+from bevel_tui.views.findings.problems import format_problem
 from bevel_tui.views.report.markdown import CHANGE_COLUMNS, OUTCOMES, describe_domain, list_change_cells, name_source
 from bevel_tui.views.report.stored_problems import load_problem
 

@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.display.state_labels import CAUSE, SUSPECT
-from bevel_tui.views.finding_groups import list_consequences
+from bevel_tui.views.findings.finding_groups import list_consequences
 from bevel_tui.views.network_state import NetworkState
 
 

@@ -20,20 +20,20 @@ from bevel_tui.records.snapshot import ChangedObject, Snapshot
 from bevel_tui.text.display.state_labels import CAUSE, SUSPECT, plural
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.drawing import find_worst
-from bevel_tui.views.finding_groups import (
+from bevel_tui.views.findings.finding_groups import (
     describe_cause,
     describe_locations,
     group_by_cause,
     list_consequences,
     state_cause,
 )
-from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.situation.causes import MarkedCause, is_expected
 from bevel_tui.views.situation.current_events import list_current_events
 from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, QuorumMeter, Situation
 from bevel_tui.views.situation.node_marks import is_about_node
 from bevel_tui.views.situation.periods import convert_time, find_failure_time
 from bevel_tui.views.situation.place_marks import list_closed_clusters
+from bevel_tui.views.snapshots.objects import ScreenSubject
 
 #: findings about these kinds only repeat that a node does not respond
 _SYMPTOM_KINDS = frozenset({"Ledger", "Host", "Service"})

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bevel_tui.diagnosis.object_fields import list_recent_events
 from bevel_tui.records.objects import KubeEvent, KubeObject, Pod
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.snapshots.objects import ScreenSubject
 
 _MAX_EVENTS = 4
 

@@ -11,7 +11,6 @@ from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.network_state import evaluate_networks
-from bevel_tui.views.one_network import select_network
 from bevel_tui.views.situation.causes import mark_causes
 from bevel_tui.views.situation.chains import list_chains
 from bevel_tui.views.situation.meters import list_meters
@@ -19,6 +18,7 @@ from bevel_tui.views.situation.model import CausalChain, ChainLink, PastIncident
 from bevel_tui.views.situation.node_marks import mark_nodes
 from bevel_tui.views.situation.periods import add_periods
 from bevel_tui.views.situation.place_marks import mark_links, mark_places
+from bevel_tui.views.snapshots.one_network import select_network
 
 
 def evaluate_situations(

@@ -19,7 +19,7 @@ from bevel_tui.records.snapshot import SnapshotStep
 from bevel_tui.records.trace import PathTrace
 from bevel_tui.text.display.state_labels import CAUSE, SUSPECT
 from bevel_tui.views.network_state import NetworkState
-from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.snapshots.objects import ScreenSubject
 
 
 class Outage(NamedTuple):

@@ -30,7 +30,7 @@ from bevel_tui.records.events import (
     StepWaiting,
 )
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.next_steps import after
+from bevel_tui.views.deployment.next_steps import after
 from bevel_tui.views.state import RunView
 
 SNAPSHOTS = Path(__file__).parent / "snapshots"

@@ -10,7 +10,7 @@ from bevel_tui.cli.output import short_summary
 from bevel_tui.cli.output.addresses import name_target
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, Notice
-from bevel_tui.views.next_steps import NextStep
+from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.state import RunView
 from tests.stories import Story
 

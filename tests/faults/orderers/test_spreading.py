@@ -15,7 +15,7 @@ from bevel_tui.network.save import dump
 from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox.faults.outage import cut_off_cluster
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.change_list import draw_preview
+from bevel_tui.views.review.change_list import draw_preview
 from tests.deployed import with_deployed_copy
 from tests.faults.orderers.orderer_scene import (
     CENTRAL,

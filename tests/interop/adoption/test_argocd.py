@@ -13,7 +13,7 @@ from bevel_tui.kubernetes_objects.argocd import get_argocd_application
 from bevel_tui.plan.observed.argocd_applications import application_release, values_files
 from bevel_tui.ui.dashboard.object_and_logs_screen import ScreenSubject
 from bevel_tui.views.deployment.release_tree import releases
-from bevel_tui.views.overview import overview, places
+from bevel_tui.views.snapshots.overview import overview, places
 from tests.interop.adoption import besu
 from tests.interop.adoption.argocd import GitOps
 from tests.interop.adoption.operating import Operator, changed, versions

@@ -26,7 +26,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS
 from bevel_tui.records.labels import DIGEST
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
-from bevel_tui.views.effects import list_effect_rows
+from bevel_tui.views.review.effects import list_effect_rows
 from bevel_tui.views.run_parts import refused
 from tests.faults.catalogue import fault
 

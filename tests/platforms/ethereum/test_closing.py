@@ -15,7 +15,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.plan.build import build
-from bevel_tui.views.endpoint_commands import call
+from bevel_tui.views.deployment.endpoint_commands import call
 from tests.cli.conftest import bevel  # noqa: F401 - a fixture
 from tests.cli.operating import Operator, Run, applied, find_door
 from tests.cli.running_sandbox import kubeconfig, preset  # noqa: F401 - a fixture

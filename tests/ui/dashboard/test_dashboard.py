@@ -36,8 +36,8 @@ from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.views.finding_groups import group_by_cause
-from bevel_tui.views.problems import draw_problem, from_finding
+from bevel_tui.views.findings.finding_groups import group_by_cause
+from bevel_tui.views.findings.problems import draw_problem, from_finding
 from tests.stories import T0
 from tests.ui.contrast import legible
 from tests.ui.dashboard.dashboard_driver import dashboard, drawn, text

@@ -25,7 +25,7 @@ from bevel_tui.ui.filter_line import FilterLine
 from bevel_tui.ui.help_screen import HelpScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
-from bevel_tui.views.objects import ScreenSubject
+from bevel_tui.views.snapshots.objects import ScreenSubject
 from tests.ui.dashboard.dashboard_driver import dashboard, drawn, text
 from tests.ui.dashboard.recorded import JOB, POD, Played, checked, healthy, image_gone, job_failed
 from tests.ui.snapshot import picture, read_log, running, settle

@@ -14,8 +14,8 @@ from bevel_tui.views.dashboard.node_rows import list_node_rows
 from bevel_tui.views.dashboard.node_table import collect_vitals
 from bevel_tui.views.dashboard.pod_usage import UsageHistory
 from bevel_tui.views.dashboard.pulse_chains import list_chains
-from bevel_tui.views.overview import overview
 from bevel_tui.views.situation.evaluate import evaluate_situations
+from bevel_tui.views.snapshots.overview import overview
 from tests.stories import T0
 from tests.ui.dashboard.dashboard_driver import dashboard
 from tests.ui.dashboard.recorded import POD, Played, healthy, partitioned

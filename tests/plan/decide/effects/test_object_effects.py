@@ -22,7 +22,7 @@ from bevel_tui.records.effects import ShownEffects
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, HandoffStep, ObjectRef, ReleaseStep
-from bevel_tui.views.effects import format_effect
+from bevel_tui.views.review.effects import format_effect
 
 NODE = ObjectRef("apps/v1", "StatefulSet", "node", "org")
 STEP = ReleaseStep(

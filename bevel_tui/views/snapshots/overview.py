@@ -19,8 +19,8 @@ from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.display.tally import CheckTally, count_outcomes
-from bevel_tui.views import object_health
-from bevel_tui.views.one_network import find_network_name
+from bevel_tui.views.snapshots import object_health
+from bevel_tui.views.snapshots.one_network import find_network_name
 
 State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stopped"]
 

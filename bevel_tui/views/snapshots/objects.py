@@ -9,7 +9,7 @@ from bevel_tui.records.objects import ContainerStatus, KubeEvent, KubeObject, Ob
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.time_formats import format_age
-from bevel_tui.views.object_health import STARTING
+from bevel_tui.views.snapshots.object_health import STARTING
 
 
 class ScreenSubject(NamedTuple):

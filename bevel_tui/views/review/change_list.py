@@ -11,8 +11,8 @@ from bevel_tui.records.change_rows import RESTATED_EFFECTS, ChangeRow
 from bevel_tui.records.effects import ConsentNeededError
 from bevel_tui.text.display.state_labels import Line, strip_styles
 from bevel_tui.text.display.text_width import Canvas, wrap_fact, wrap_for_terminal
-from bevel_tui.views.effects import describe_unready_nodes, rank_effects
-from bevel_tui.views.problems import draw_problem, from_error
+from bevel_tui.views.findings.problems import draw_problem, from_error
+from bevel_tui.views.review.effects import describe_unready_nodes, rank_effects
 
 if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Preview

@@ -8,8 +8,8 @@ from urllib.parse import urlsplit
 from bevel_tui.records.events import EndpointSummary
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, command, wrap, wrap_fact
-from bevel_tui.views.address_access import describe_access
-from bevel_tui.views.next_steps import NextStep
+from bevel_tui.views.deployment.address_access import describe_access
+from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.state import RunView
 
 _DEFAULT_PORTS = {"https": 443, "wss": 443, "grpcs": 443, "tls": 443, "ssl": 443}

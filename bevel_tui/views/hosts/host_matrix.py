@@ -12,9 +12,9 @@ from dataclasses import dataclass, replace
 from bevel_tui.text.display.state_labels import Line, Span, glyph, style
 from bevel_tui.text.display.text_filter import is_match
 from bevel_tui.text.display.text_width import Canvas, wrap
-from bevel_tui.views import host_table
-from bevel_tui.views.host_rows import PENDING, UNUSED, HostRow, find_domain, is_bad
-from bevel_tui.views.host_table import RowsByOrigin, name_origin
+from bevel_tui.views.hosts import host_table
+from bevel_tui.views.hosts.host_rows import PENDING, UNUSED, HostRow, find_domain, is_bad
+from bevel_tui.views.hosts.host_table import RowsByOrigin, name_origin
 
 #: one hostname's results, by origin
 HostResults = Mapping[str, HostRow]

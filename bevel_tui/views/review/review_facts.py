@@ -32,11 +32,11 @@ from bevel_tui.text.address_names import is_placeholder
 from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_fact
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.confirmation_text import targets
 from bevel_tui.views.drawing import Drawing, DrawnNode, name_role
+from bevel_tui.views.findings.problems import format_error
 from bevel_tui.views.network_drawings import describe_draft
-from bevel_tui.views.plan_needs import describe_total, list_cluster_warnings
-from bevel_tui.views.problems import format_error
+from bevel_tui.views.review.confirmation_text import targets
+from bevel_tui.views.review.plan_needs import describe_total, list_cluster_warnings
 
 LABEL_WIDTH = len("Organizations")
 

@@ -17,10 +17,10 @@ from bevel_tui.text.display.state_labels import Line, Span, few, glyph, plural, 
 from bevel_tui.text.display.tally import CheckTally, count_outcomes
 from bevel_tui.text.display.text_width import Canvas, draw_headline, wrap
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views import host_rows
 from bevel_tui.views.checks import place
-from bevel_tui.views.host_rows import HERE, PENDING, STAGES, HostRow, is_bad
-from bevel_tui.views.problems import draw_problem, from_check
+from bevel_tui.views.findings.problems import draw_problem, from_check
+from bevel_tui.views.hosts import host_rows
+from bevel_tui.views.hosts.host_rows import HERE, PENDING, STAGES, HostRow, is_bad
 
 RowsByOrigin = Mapping[str, Sequence[HostRow]]
 #: column widths in cells; the host and result columns share the remaining space

@@ -83,7 +83,7 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
 def _describe_location(finding: Finding) -> str:
     from bevel_tui.diagnosis.catalogue import list_codes
     from bevel_tui.records.checks import name_connection
-    from bevel_tui.views.finding_subject import name_subject
+    from bevel_tui.views.findings.finding_subject import name_subject
 
     if connection := name_connection(finding.name):
         return connection
@@ -214,7 +214,7 @@ def draw_problem(problem: Problem, canvas: Canvas, *, evidence: bool = True) -> 
 def draw_problem_frame(problem: Problem, canvas: Canvas, *, evidence: bool = True, title: str = "") -> list[Line]:
     """Draw a problem in a frame. If `title` is empty, use the title of the problem's code."""
     from bevel_tui.diagnosis.catalogue import BY_CODE
-    from bevel_tui.views.finding_subject import TRACED_TITLE, is_traced_cause
+    from bevel_tui.views.findings.finding_subject import TRACED_TITLE, is_traced_cause
 
     if not title and is_traced_cause(problem):
         title = TRACED_TITLE

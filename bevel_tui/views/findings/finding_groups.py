@@ -15,9 +15,9 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import clean, plural
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.finding_normalization import normalize_sentence
-from bevel_tui.views.finding_subject import is_lost_organization, name_cause
-from bevel_tui.views.problems import from_finding, merge_equal
+from bevel_tui.views.findings.finding_normalization import normalize_sentence
+from bevel_tui.views.findings.finding_subject import is_lost_organization, name_cause
+from bevel_tui.views.findings.problems import from_finding, merge_equal
 
 #: the kinds of objects to count in a summary of consequences; the others are only intermediate links
 _COUNTED = {"Pod": "pod", "Host": "hostname"}

@@ -1,0 +1,1 @@
+"""The reachability of each hostname, as rows, a table and a matrix."""

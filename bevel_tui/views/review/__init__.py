@@ -1,0 +1,1 @@
+"""What a deployment will need and change, as the user sees it before confirming."""

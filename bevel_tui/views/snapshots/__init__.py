@@ -1,0 +1,1 @@
+"""Look up and summarize the networks, clusters and objects in a snapshot."""
