@@ -6,7 +6,7 @@ import sys
 import pytest
 import yaml
 
-from bevel_tui.platforms import fabric
+from bevel_tui.platforms.fabric import charts
 from bevel_tui.text.shell import read_script
 
 ADDRESS = "orderer1.mill-net.east.example.test:443"
@@ -28,7 +28,7 @@ def test_only_a_peer_without_a_ledger_gets_the_override(tmp_path, certificate, f
     settings.write_text("deliveryclient:\n  addressOverrides:\n  #  - from:\n")
     (tmp_path / "cacert").write_text(certificate)
     (tmp_path / folder).mkdir(parents=True)
-    script = read_script(fabric.__file__, "current_orderer_ca.sh")
+    script = read_script(charts.__file__, "current_orderer_ca.sh")
     script += f"FABRIC_CFG_PATH=.; trust_current_orderer_ca {ADDRESS} cacert chains"
     subprocess.run(["sh", "-c", script], cwd=tmp_path, check=True)
     assert yaml.safe_load(settings.read_text())["deliveryclient"]["addressOverrides"] == expected

@@ -19,7 +19,7 @@ from hypothesis import strategies as st
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.common import release_steps
-from bevel_tui.platforms.fabric.chart_facts import format_invoke_arguments
+from bevel_tui.platforms.fabric.charts.chart_facts import format_invoke_arguments
 from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS
 from bevel_tui.platforms.fabric.steps.chaincodes import make_external_package
 from bevel_tui.platforms.fabric.steps.planner import manifests, steps

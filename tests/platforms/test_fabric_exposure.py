@@ -14,8 +14,8 @@ from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.corrections import revert_missing_corrections
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.platforms.common.pod_commands import PodOutput
+from bevel_tui.platforms.fabric.charts.patch_names import GOSSIP_ENDPOINT, NO_DOCKER, NO_JOB_TOKEN
 from bevel_tui.platforms.fabric.health.issued_certificates import evaluate
-from bevel_tui.platforms.fabric.patch_names import GOSSIP_ENDPOINT, NO_DOCKER, NO_JOB_TOKEN
 from bevel_tui.platforms.fabric.steps.planner import steps
 from bevel_tui.records.objects import Workload
 from bevel_tui.records.steps import PasswordsStep, ReleaseStep, SecretStep

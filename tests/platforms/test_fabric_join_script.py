@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from bevel_tui.platforms.common.log_pattern import read_log_patterns
-from bevel_tui.platforms.fabric.patched_scripts import read_join_script
+from bevel_tui.platforms.fabric.charts.patched_scripts import read_join_script
 
 pytestmark = pytest.mark.skipif(not (shutil.which("jq") and shutil.which("openssl")), reason="needs jq and openssl")
 

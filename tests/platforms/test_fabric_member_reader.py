@@ -8,8 +8,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from bevel_tui.platforms.fabric import member_reader
 from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition_list, name_list
+from bevel_tui.platforms.fabric.queries import member_reader
 from tests.platforms.chaincode_network import IMAGE, make_network
 
 

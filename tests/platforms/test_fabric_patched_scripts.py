@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.platforms.fabric.patched_scripts import (
+from bevel_tui.platforms.fabric.charts.patched_scripts import (
     EVERY_ORDERER_LINE,
     ORDERER_ABSENT_LINE,
     ORDERER_WAIT_LINE,

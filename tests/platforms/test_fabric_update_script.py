@@ -19,7 +19,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.platforms.common.log_pattern import read_log_patterns
-from bevel_tui.platforms.fabric.channel_update_scripts import make_script
+from bevel_tui.platforms.fabric.charts.channel_update_scripts import make_script
 from tests.platforms.fabric_partner import make_certificate, make_definition
 
 RECORDED = Path(__file__).parent / "channel_update"

@@ -11,10 +11,10 @@ from bevel_tui.operations.volumes.read_positions import read_chains
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.platforms.ethereum import stored_chains
-from bevel_tui.platforms.fabric.crc32c import compute_crc32c
 from bevel_tui.platforms.fabric.explorer.ledger_blocks import hash_header
-from bevel_tui.platforms.fabric.raft_log import read_log_end
-from bevel_tui.platforms.fabric.stored_chains import find_chains, read_last_block
+from bevel_tui.platforms.fabric.stored_data.crc32c import compute_crc32c
+from bevel_tui.platforms.fabric.stored_data.raft_log import read_log_end
+from bevel_tui.platforms.fabric.stored_data.stored_chains import find_chains, read_last_block
 from bevel_tui.protobuf import encode
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any
 from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform, VoterCounts
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.common.volumes import VolumeSize
+from bevel_tui.platforms.fabric.charts.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.fabric.images import choose_ca_image, choose_tools_image
-from bevel_tui.platforms.fabric.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
 
 if TYPE_CHECKING:
@@ -73,13 +73,13 @@ def _keep_positions(network: Network, running: Network) -> Network:
 
 
 def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[Service]:
-    from bevel_tui.platforms.fabric.endorsers import list_services
+    from bevel_tui.platforms.fabric.endorsement.endorsers import list_services
 
     return list_services(network, nodes)
 
 
 def _list_private_stores(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[PrivateStore]:
-    from bevel_tui.platforms.fabric.private_data import list_stores
+    from bevel_tui.platforms.fabric.endorsement.private_data import list_stores
 
     return list_stores(network, nodes)
 
@@ -97,7 +97,7 @@ def _locate_service_names(network: Network, organization: Organization) -> str:
 
 
 def _find_orderer_ca_source(config_map: str) -> str | None:
-    from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS
+    from bevel_tui.platforms.fabric.charts.chart_facts import ORDERER_TLS
 
     return "admin-tls" if config_map == ORDERER_TLS else None
 
@@ -168,12 +168,12 @@ PLATFORM = Platform(
     modules={
         "names": "bevel_tui.platforms.fabric.names",
         "adoption": "bevel_tui.platforms.fabric.interop.adoption",
-        "rules": "bevel_tui.platforms.fabric.rules",
+        "rules": "bevel_tui.platforms.fabric.rules.preset_rules",
         "members": "bevel_tui.platforms.fabric.members",
         "hash_reader": "bevel_tui.platforms.fabric.queries.block_hashes",
         "private_data_reader": "bevel_tui.platforms.fabric.queries.private_blocks",
-        "member_reader": "bevel_tui.platforms.fabric.member_reader",
-        "change_rules": "bevel_tui.platforms.fabric.change_rules",
+        "member_reader": "bevel_tui.platforms.fabric.queries.member_reader",
+        "change_rules": "bevel_tui.platforms.fabric.rules.change_rules",
         "connection": "bevel_tui.platforms.fabric.explorer.connection",
         "partners": "bevel_tui.platforms.fabric.partners.command_effects",
         "tool_files": "bevel_tui.platforms.fabric.explorer.tool_files",
@@ -187,8 +187,8 @@ PLATFORM = Platform(
         "certificates": "bevel_tui.platforms.fabric.renewal.certificates",
         "checks": "bevel_tui.platforms.fabric.health.checks",
         "ledger_reader": "bevel_tui.platforms.fabric.explorer.ledger_reader",
-        "stored_chains": "bevel_tui.platforms.fabric.stored_chains",
+        "stored_chains": "bevel_tui.platforms.fabric.stored_data.stored_chains",
         "bevel_yaml": "bevel_tui.platforms.fabric.interop.network_yaml",
     },
-    change_charts=("bevel_tui.platforms.fabric.channel_update_chart",),
+    change_charts=("bevel_tui.platforms.fabric.charts.channel_update_chart",),
 )

@@ -12,7 +12,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.renewal.renewal_records import read_public_key
 from bevel_tui.platforms.fabric.channel_members import Update, UpdatePlanner, name_list, withdraw_update
-from bevel_tui.platforms.fabric.channel_policies import list_channels_to_read
+from bevel_tui.platforms.fabric.endorsement.channel_policies import list_channels_to_read
 from bevel_tui.platforms.fabric.history import ChannelHistory, plan_changes, read_facts
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.records.effects import CHANNEL

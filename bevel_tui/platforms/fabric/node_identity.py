@@ -5,6 +5,6 @@ from the administrator's MSP.
 """
 
 from bevel_tui.platforms.common.node_identity import NodeIdentity
-from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
+from bevel_tui.platforms.fabric.charts.chart_facts import CA_CERTS
 
 NODE_IDENTITY = NodeIdentity("{release}-msp", "tlscacerts", (("admin-msp", "tlscacerts"), (CA_CERTS, "tls.crt")))

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from bevel_tui.platforms.fabric.patched_scripts import read_endorser_lines, read_sequence_lines
+from bevel_tui.platforms.fabric.charts.patched_scripts import read_endorser_lines, read_sequence_lines
 
 pytestmark = pytest.mark.skipif(shutil.which("jq") is None, reason="jq is not installed")
 

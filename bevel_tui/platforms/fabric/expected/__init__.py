@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from bevel_tui.platforms.common.shared_charts import with_placement
-from bevel_tui.platforms.fabric.chart_facts import FabricChart
+from bevel_tui.platforms.fabric.charts.chart_facts import FabricChart
 from bevel_tui.platforms.fabric.expected import chaincode
 from bevel_tui.platforms.fabric.expected.ca import ca
 from bevel_tui.platforms.fabric.expected.channels import create, genesis, join, osnadmin

@@ -9,7 +9,7 @@ import re
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.ledger_manifests import build_selector, list_vault_volumes
 from bevel_tui.platforms.common.shared_names import untruncated_name
-from bevel_tui.platforms.fabric.chart_facts import (
+from bevel_tui.platforms.fabric.charts.chart_facts import (
     CA_CERTS,
     CA_IMAGE,
     ORDERER_TLS,
@@ -17,8 +17,8 @@ from bevel_tui.platforms.fabric.chart_facts import (
     ca_host,
     operations_ingress,
 )
+from bevel_tui.platforms.fabric.charts.patch_names import CA_PASSWORDS, ENROLMENT_PASSWORDS
 from bevel_tui.platforms.fabric.exposure import password_names
-from bevel_tui.platforms.fabric.patch_names import CA_PASSWORDS, ENROLMENT_PASSWORDS
 from bevel_tui.records.objects import MutableObject
 
 

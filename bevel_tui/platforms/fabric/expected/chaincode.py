@@ -9,9 +9,15 @@ import base64
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
-from bevel_tui.platforms.fabric import patch_names
-from bevel_tui.platforms.fabric.chart_facts import CRYPTO, INIT_ONCE_LINE, TOOLS_IMAGE, FabricChart, prepend_peer_wait
-from bevel_tui.platforms.fabric.patched_scripts import (
+from bevel_tui.platforms.fabric.charts import patch_names
+from bevel_tui.platforms.fabric.charts.chart_facts import (
+    CRYPTO,
+    INIT_ONCE_LINE,
+    TOOLS_IMAGE,
+    FabricChart,
+    prepend_peer_wait,
+)
+from bevel_tui.platforms.fabric.charts.patched_scripts import (
     APPROVAL_ONLY_LINE,
     SERVER_PROBE,
     read_approval_check,

@@ -8,24 +8,24 @@ from collections.abc import Iterator
 from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.shared_names import full_name, untruncated_name
-from bevel_tui.platforms.fabric.chart_facts import (
+from bevel_tui.platforms.fabric.charts.chart_facts import (
     CRYPTO,
     FabricChart,
     build_block_volume,
     orderer_ca_map,
     prepend_peer_wait,
 )
-from bevel_tui.platforms.fabric.failover import BLOCK_FROM_PEER_LINE
-from bevel_tui.platforms.fabric.names import find_msp_id
-from bevel_tui.platforms.fabric.orderer_roots import ALL_ROOTS, GENESIS_ROOTS, ROOTS, build_root_volume
-from bevel_tui.platforms.fabric.patch_names import (
+from bevel_tui.platforms.fabric.charts.failover import BLOCK_FROM_PEER_LINE
+from bevel_tui.platforms.fabric.charts.orderer_roots import ALL_ROOTS, GENESIS_ROOTS, ROOTS, build_root_volume
+from bevel_tui.platforms.fabric.charts.patch_names import (
     BLOCK_FROM_PEER,
     EVERY_ORDERER,
     FOREIGN_ORDERERS,
     LATEST_JOIN_BLOCK,
     ONE_JOIN_JOB,
 )
-from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE, read_join_script
+from bevel_tui.platforms.fabric.charts.patched_scripts import EVERY_ORDERER_LINE, read_join_script
+from bevel_tui.platforms.fabric.names import find_msp_id
 from bevel_tui.records.objects import JsonView, MutableObject
 
 ORDERER_TLS_FOLDER = "/opt/gopath/src/github.com/hyperledger/fabric/orderer/tls"

@@ -7,8 +7,8 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.shared_names import untruncated_name
-from bevel_tui.platforms.fabric import patch_names
-from bevel_tui.platforms.fabric.chart_facts import (
+from bevel_tui.platforms.fabric.charts import patch_names
+from bevel_tui.platforms.fabric.charts.chart_facts import (
     CRYPTO,
     ORDERER_TLS,
     FabricChart,

@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.fabric.definitions.sources import read_versions
 from bevel_tui.platforms.fabric.explorer.client_files import RUN_CLIENT, read_client_files
 from bevel_tui.platforms.fabric.explorer.preset_entry import add_to_preset, choose_name
-from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal
+from bevel_tui.platforms.fabric.messages.gateway_messages import ChaincodeProposal
 from bevel_tui.platforms.fabric.names import (
     chaincodes,
     channels,

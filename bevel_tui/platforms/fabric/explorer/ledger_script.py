@@ -19,7 +19,7 @@ from collections.abc import Mapping, Sequence
 
 from bevel_tui.kubernetes_objects.restricted_job import JobVolume
 from bevel_tui.platforms.common.pod_commands import PodCommand
-from bevel_tui.platforms.fabric.chart_facts import list_admin_msp_items
+from bevel_tui.platforms.fabric.charts.chart_facts import list_admin_msp_items
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Organization

@@ -17,9 +17,9 @@ from bevel_tui.platforms.fabric.health.node_figures import read_page, read_reque
 from bevel_tui.platforms.fabric.health.probes import fabric_operations, probe_ca, probe_grpc
 from bevel_tui.platforms.fabric.health.rebuilds import find_rebuild
 from bevel_tui.platforms.fabric.health.relay import describe_relay
+from bevel_tui.platforms.fabric.health.rewinds import TRANSACTION_CHARTS, list_undone_changes
 from bevel_tui.platforms.fabric.health.transaction import prove
 from bevel_tui.platforms.fabric.names import chaincodes, channels, list_partners, split_by_channel
-from bevel_tui.platforms.fabric.rewinds import TRANSACTION_CHARTS, list_undone_changes
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
 from bevel_tui.reachability.ledger_probes import ProtocolProbe
 from bevel_tui.reachability.probe_pod.service_checks import PodProbe, ResponseResult, unhealthy_component

@@ -11,8 +11,8 @@ from contextlib import suppress
 from cryptography import x509
 
 from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
-from bevel_tui.platforms.fabric.gateway_messages import Signer
 from bevel_tui.platforms.fabric.health.node_client import ADMIN, read_signer
+from bevel_tui.platforms.fabric.messages.gateway_messages import Signer
 from bevel_tui.platforms.fabric.names import fabric_roles
 
 #: each user that cannot be used costs a request

@@ -15,14 +15,14 @@ from itertools import chain
 
 from bevel_tui.masking.redaction import mask_text
 from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
-from bevel_tui.platforms.fabric import discovery_messages
-from bevel_tui.platforms.fabric.gateway_messages import Signer
 from bevel_tui.platforms.fabric.health.client_identities import (
     is_in_good_standing,
     list_client_names,
     read_valid_signer,
 )
 from bevel_tui.platforms.fabric.health.node_client import connect_node, query_peer
+from bevel_tui.platforms.fabric.messages import discovery_messages
+from bevel_tui.platforms.fabric.messages.gateway_messages import Signer
 from bevel_tui.platforms.fabric.names import (
     chaincodes,
     channels,

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
-from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal, Signer, sign_proposal
+from bevel_tui.platforms.fabric.messages.gateway_messages import ChaincodeProposal, Signer, sign_proposal
 from bevel_tui.platforms.fabric.names import find_msp_id, list_custom_msp_ids
 from bevel_tui.platforms.fabric.node_identity import NODE_IDENTITY
 from bevel_tui.protobuf import read_bytes, read_number, read_text

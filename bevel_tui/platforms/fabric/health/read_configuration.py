@@ -33,9 +33,9 @@ from bevel_tui.platforms.fabric.definitions.ledger_messages import (
     read_approved_definition,
     read_committed_definition,
 )
-from bevel_tui.platforms.fabric.deliver_messages import DELIVER, make_seek_request
-from bevel_tui.platforms.fabric.gateway_messages import Signer
 from bevel_tui.platforms.fabric.health.node_client import ADMIN, connect_node, query_peer, read_signer
+from bevel_tui.platforms.fabric.messages.deliver_messages import DELIVER, make_seek_request
+from bevel_tui.platforms.fabric.messages.gateway_messages import Signer
 from bevel_tui.platforms.fabric.names import channels
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.protobuf import encode, read_bytes, read_number

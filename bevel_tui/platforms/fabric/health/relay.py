@@ -54,8 +54,8 @@ def _list_partners(network: Network, organization: str) -> list[RelayedRead]:
 async def _send_reads(
     session: QuestionSession, reads: Sequence[RelayedRead], seconds: float
 ) -> dict[RelayedRead, ReadOutcome]:
-    from bevel_tui.platforms.fabric import gateway_messages as messages
     from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
+    from bevel_tui.platforms.fabric.messages import gateway_messages as messages
 
     node = session.node
     ids = list_custom_msp_ids(session.network)

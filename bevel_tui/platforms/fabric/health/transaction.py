@@ -28,7 +28,7 @@ from bevel_tui.platforms.common.pod_commands import (
 )
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.fabric.definitions.policies import Policy, Principal, parse_policy
-from bevel_tui.platforms.fabric.endorsers import needs_partners
+from bevel_tui.platforms.fabric.endorsement.endorsers import needs_partners
 from bevel_tui.platforms.fabric.health.relay import GET_METADATA
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import chaincodes, channels, find_msp_id, list_custom_msp_ids, split_by_channel

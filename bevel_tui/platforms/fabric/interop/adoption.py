@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.interop.adoption_records import (
     put_first,
 )
 from bevel_tui.platforms.fabric import images
-from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS, uses_channel_participation
+from bevel_tui.platforms.fabric.charts.chart_facts import ORDERER_TLS, uses_channel_participation
 from bevel_tui.platforms.fabric.names import join_name
 from bevel_tui.platforms.fabric.settings import DEFAULT_CHANNEL, FabricUser
 from bevel_tui.records.objects import JsonView

@@ -6,7 +6,7 @@ import re
 
 from bevel_tui.platforms.common.interop.network_yaml import YamlWriting, format_lookup
 from bevel_tui.platforms.common.organizations import find_organization, founder, namespace_of
-from bevel_tui.platforms.fabric.chart_facts import format_invoke_arguments
+from bevel_tui.platforms.fabric.charts.chart_facts import format_invoke_arguments
 from bevel_tui.platforms.fabric.images import chart_version, has_upstream_nodes
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, channels, fabric_roles, orderer_name
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel, Fabric, FabricUser

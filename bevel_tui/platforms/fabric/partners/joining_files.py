@@ -12,9 +12,9 @@ from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.fabric.channel_members import name_list
 from bevel_tui.platforms.fabric.definitions.ledger_messages import LedgerDefinition
 from bevel_tui.platforms.fabric.definitions.policies import is_custom_rule
-from bevel_tui.platforms.fabric.member_reader import query_lists
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import channels, list_partners
+from bevel_tui.platforms.fabric.queries.member_reader import query_lists
 from bevel_tui.platforms.fabric.queries.peer_gateway import PEER_PORT, open_gateway, query_definitions, read_authority
 from bevel_tui.platforms.fabric.settings import Channel, ExternalOrganization
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id

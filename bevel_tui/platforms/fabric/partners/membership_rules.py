@@ -11,8 +11,8 @@ from dataclasses import dataclass
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.channel_members import Update, list_admitted, name_list, name_msp_list
-from bevel_tui.platforms.fabric.channel_policies import is_established, list_member_changes
 from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met, is_custom_rule, list_named_msps
+from bevel_tui.platforms.fabric.endorsement.channel_policies import is_established, list_member_changes
 from bevel_tui.platforms.fabric.history import ChannelHistory, list_organizations_with_keys, read_facts, read_policies
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_partners

@@ -6,7 +6,8 @@ from textwrap import indent
 
 from bevel_tui.charts.chart_files import Tree, replace_all, replace_in_templates
 from bevel_tui.charts.patches import define_patch
-from bevel_tui.platforms.fabric import exposure, patch_names
+from bevel_tui.platforms.fabric import exposure
+from bevel_tui.platforms.fabric.charts import patch_names
 from bevel_tui.platforms.fabric.exposure.password_names import (
     CA_SCRIPTS,
     CA_SCRIPTS_PATH,

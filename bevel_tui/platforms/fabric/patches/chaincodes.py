@@ -8,9 +8,9 @@ from collections.abc import Iterable
 
 from bevel_tui.charts.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates, templates
 from bevel_tui.charts.patches import define_patch
-from bevel_tui.platforms.fabric import patch_names, patched_scripts
-from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, INIT_ONCE_LINE
-from bevel_tui.platforms.fabric.patched_scripts import (
+from bevel_tui.platforms.fabric.charts import patch_names, patched_scripts
+from bevel_tui.platforms.fabric.charts.chart_facts import CHAINCODE_JOBS, INIT_ONCE_LINE
+from bevel_tui.platforms.fabric.charts.patched_scripts import (
     APPROVAL_ONLY_LINE,
     COLLECTIONS_FILE,
     SERVER_PROBE,

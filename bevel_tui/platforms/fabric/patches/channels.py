@@ -7,10 +7,10 @@ import textwrap
 
 from bevel_tui.charts.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates, templates
 from bevel_tui.charts.patches import define_patch
-from bevel_tui.platforms.fabric import patch_names, patched_scripts
-from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, PEER_WAIT_LINE
-from bevel_tui.platforms.fabric.failover import BLOCK_FROM_PEER_LINE
-from bevel_tui.platforms.fabric.orderer_roots import ALL_ROOTS, GENESIS_ROOTS, ROOT_PREFIX, ROOTS
+from bevel_tui.platforms.fabric.charts import patch_names, patched_scripts
+from bevel_tui.platforms.fabric.charts.chart_facts import CHAINCODE_JOBS, PEER_WAIT_LINE
+from bevel_tui.platforms.fabric.charts.failover import BLOCK_FROM_PEER_LINE
+from bevel_tui.platforms.fabric.charts.orderer_roots import ALL_ROOTS, GENESIS_ROOTS, ROOT_PREFIX, ROOTS
 
 _SCRIPT = re.compile(r"^( +)args:\n\1- \|-\n", re.MULTILINE)
 _PEER_COMMAND = re.compile(r"^ +peer (?:channel join|lifecycle chaincode|chaincode invoke)|_CMD=\"peer ", re.MULTILINE)

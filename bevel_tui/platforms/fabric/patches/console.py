@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from bevel_tui.charts.chart_files import Tree, replace_all
 from bevel_tui.charts.patches import define_patch
+from bevel_tui.platforms.fabric.charts.patch_names import (
+    CLOSED_CONSOLE,
+)
+from bevel_tui.platforms.fabric.charts.patched_scripts import BIND_COUCHDB_LOCALLY, COUCHDB_PORT
 from bevel_tui.platforms.fabric.exposure.password_names import (
     COUCHDB_VARIABLE,
 )
-from bevel_tui.platforms.fabric.patch_names import (
-    CLOSED_CONSOLE,
-)
-from bevel_tui.platforms.fabric.patched_scripts import BIND_COUCHDB_LOCALLY, COUCHDB_PORT
 
 
 @define_patch(CLOSED_CONSOLE, "fabric-operations-console")

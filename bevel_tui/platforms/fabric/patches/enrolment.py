@@ -10,16 +10,16 @@ from textwrap import indent
 from bevel_tui.charts.chart_files import Tree, replace_all, replace_in_templates
 from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.fabric import exposure
-from bevel_tui.platforms.fabric.exposure.password_names import (
-    ADMIN_VARIABLE,
-    NODE_VARIABLE,
-    user_variable,
-)
-from bevel_tui.platforms.fabric.patch_names import (
+from bevel_tui.platforms.fabric.charts.patch_names import (
     ENROLMENT_PASSWORDS,
     PREINSTALLED_TOOLS,
     PROXY_NAME,
     VAULT_CA,
+)
+from bevel_tui.platforms.fabric.exposure.password_names import (
+    ADMIN_VARIABLE,
+    NODE_VARIABLE,
+    user_variable,
 )
 from bevel_tui.text.shell import read_script
 

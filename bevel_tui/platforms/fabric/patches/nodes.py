@@ -6,8 +6,8 @@ import re
 
 from bevel_tui.charts.chart_files import PatchMismatchError, Tree, replace_in_templates, templates
 from bevel_tui.charts.patches import define_patch
-from bevel_tui.platforms.fabric import failover, patch_names
-from bevel_tui.platforms.fabric.chart_facts import PUBLIC_OPERATIONS
+from bevel_tui.platforms.fabric.charts import failover, patch_names
+from bevel_tui.platforms.fabric.charts.chart_facts import PUBLIC_OPERATIONS
 
 _START = re.compile(
     r"""^ +(?=peer node start|tini -- |fabric-ca-server start )|(?<=&& )(?=orderer"\]|fabric-ca-server start )""",

@@ -7,10 +7,10 @@ from textwrap import indent
 
 from bevel_tui.charts.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates
 from bevel_tui.charts.patches import define_patch
-from bevel_tui.platforms import fabric
-from bevel_tui.platforms.fabric import patch_names
-from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS
-from bevel_tui.platforms.fabric.patched_scripts import BIND_COUCHDB_LOCALLY, COUCHDB_PORT
+from bevel_tui.platforms.fabric import charts
+from bevel_tui.platforms.fabric.charts import patch_names
+from bevel_tui.platforms.fabric.charts.chart_facts import ORDERER_TLS
+from bevel_tui.platforms.fabric.charts.patched_scripts import BIND_COUCHDB_LOCALLY, COUCHDB_PORT
 from bevel_tui.text.shell import read_script
 
 
@@ -198,7 +198,7 @@ def trust_current_orderer_ca(tree: Tree) -> Tree:
 
     One orderer is enough, because the peer tries all of them. [fabric-peernode/templates/node-statefulset.yaml]
     """
-    script = read_script(fabric.__file__, "current_orderer_ca.sh")
+    script = read_script(charts.__file__, "current_orderer_ca.sh")
     script += 'trust_current_orderer_ca "{{ .Values.peer.ordererAddress }}" /orderer-ca/cacert '
     script += "/var/hyperledger/production/ledgersData/chains/chains\n"
     config_map = '{{ if .Files.Get "files/orderer.crt" }}{{ .Release.Name }}-{{ end }}' + ORDERER_TLS

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from bevel_tui.charts.patches import Row
 from bevel_tui.platforms.common.container_changes import NO_DOWNLOADS
-from bevel_tui.platforms.fabric import patch_names
+from bevel_tui.platforms.fabric.charts import patch_names
 
 # traits of the network and the organization
 CLOSED = "closed"

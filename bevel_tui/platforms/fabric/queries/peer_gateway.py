@@ -17,10 +17,10 @@ from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.shared_names import untruncated_name
-from bevel_tui.platforms.fabric import gateway_messages as messages
 from bevel_tui.platforms.fabric.definitions.ledger_messages import LedgerDefinition, read_definitions
 from bevel_tui.platforms.fabric.explorer.ledger_blocks import VALIDATION_CODES
-from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal, Endorsed, Signer
+from bevel_tui.platforms.fabric.messages import gateway_messages as messages
+from bevel_tui.platforms.fabric.messages.gateway_messages import ChaincodeProposal, Endorsed, Signer
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id

@@ -23,7 +23,7 @@ from dataclasses import replace
 
 from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.fabric.gateway_messages import Signer
+from bevel_tui.platforms.fabric.messages.gateway_messages import Signer
 from bevel_tui.platforms.fabric.names import find_msp_id, find_msp_owner, list_custom_msp_ids
 from bevel_tui.platforms.fabric.node_identity import NODE_IDENTITY
 from bevel_tui.protobuf import encode, read_bytes, read_fields, read_number, read_text

@@ -21,7 +21,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     replaced_by,
     subject_values,
 )
-from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
+from bevel_tui.platforms.fabric.charts.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.msp import SECRET_PARTS
 from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.renewal import Role

@@ -11,10 +11,10 @@ import base64
 from collections.abc import Iterable
 
 from bevel_tui.kubernetes_objects.restricted_job import JobVolume, read_reports
-from bevel_tui.platforms import fabric
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, LISTS_KEY, REVOCATIONS, CertificateChange
 from bevel_tui.platforms.common.renewal.script_job import PULL_SECONDS, ScriptJob
-from bevel_tui.platforms.fabric.chart_facts import list_admin_msp_items
+from bevel_tui.platforms.fabric import charts
+from bevel_tui.platforms.fabric.charts.chart_facts import list_admin_msp_items
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
@@ -74,7 +74,7 @@ def build_ledger_job(network: Network, organization: Organization, change: Certi
     return ScriptJob(
         role="channel-certificates",
         own_image=choose_tools_image(network),
-        script=read_script(fabric.__file__, "find_orderer.sh") + read_script(__file__, "renewal_channels.sh"),
+        script=read_script(charts.__file__, "find_orderer.sh") + read_script(__file__, "renewal_channels.sh"),
         arguments=channel_names,
         environment={
             "ORDERERS": " ".join(own_orderers or view.orderer_addresses(organization)),

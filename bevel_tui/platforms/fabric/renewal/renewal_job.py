@@ -24,7 +24,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     parse_certificate,
 )
 from bevel_tui.platforms.common.renewal.script_job import PULL_SECONDS, ScriptJob, mount_keys
-from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
+from bevel_tui.platforms.fabric.charts.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.images import choose_ca_image
 from bevel_tui.platforms.fabric.renewal.users import name_user

@@ -12,9 +12,9 @@ from typing import Any
 
 from bevel_tui.charts.corrections import Correction, mark_correction
 from bevel_tui.platforms.common.release_steps import expected_objects
+from bevel_tui.platforms.fabric.charts.patch_names import LEDGER_SEQUENCE, PRESENT_ENDORSERS
 from bevel_tui.platforms.fabric.definitions.committed import Definition
 from bevel_tui.platforms.fabric.expected import manifests
-from bevel_tui.platforms.fabric.patch_names import LEDGER_SEQUENCE, PRESENT_ENDORSERS
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import EarlierForm, ReleaseStep

@@ -30,7 +30,8 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
 from bevel_tui.platforms.common.service_names import choose_service_suffix
-from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, format_invoke_arguments, list_admin_msp_items
+from bevel_tui.platforms.fabric.charts.chart_facts import TOOLS_IMAGE, format_invoke_arguments, list_admin_msp_items
+from bevel_tui.platforms.fabric.charts.patch_names import APPROVAL_ONLY
 from bevel_tui.platforms.fabric.definitions.approvers import choose_approvers
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define
@@ -45,7 +46,6 @@ from bevel_tui.platforms.fabric.names import (
     releases_by_role,
     split_by_channel,
 )
-from bevel_tui.platforms.fabric.patch_names import APPROVAL_ONLY
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, Chaincode
 from bevel_tui.platforms.fabric.steps.chaincode_corrections import correct_job, list_fixed_values

@@ -24,8 +24,8 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of, place_release
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import namespace_id, release_id
-from bevel_tui.platforms.fabric import channel_update_chart
 from bevel_tui.platforms.fabric.channel_members import Update, list_batch_signers
+from bevel_tui.platforms.fabric.charts import channel_update_chart
 from bevel_tui.platforms.fabric.configuration.outside_changes import BATCH
 from bevel_tui.platforms.fabric.configuration.preset_differences import list_preset_addresses
 from bevel_tui.platforms.fabric.history import ChannelHistory, get_channel_history

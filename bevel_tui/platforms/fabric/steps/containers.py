@@ -14,7 +14,8 @@ from bevel_tui.platforms.common.container_changes import (
     ContainerChange,
     upgrade_containers,
 )
-from bevel_tui.platforms.fabric import images, patch_names
+from bevel_tui.platforms.fabric import images
+from bevel_tui.platforms.fabric.charts import patch_names
 from bevel_tui.platforms.fabric.names import fabric_roles, read_state_database
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.records.network import Network

@@ -17,10 +17,9 @@ from bevel_tui.platforms.common.container_changes import (
 )
 from bevel_tui.platforms.common.pod_roles import read_preset_env
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
-from bevel_tui.platforms.fabric import failover, images
-from bevel_tui.platforms.fabric.exposure.password_names import SET_PASSWORDS_CONTAINER
-from bevel_tui.platforms.fabric.names import fabric_roles, read_state_database
-from bevel_tui.platforms.fabric.patch_names import (
+from bevel_tui.platforms.fabric import images
+from bevel_tui.platforms.fabric.charts import failover
+from bevel_tui.platforms.fabric.charts.patch_names import (
     CURRENT_ORDERER_CA,
     LARGE_DOCUMENTS,
     NO_DOCKER,
@@ -28,6 +27,8 @@ from bevel_tui.platforms.fabric.patch_names import (
     OPAQUE_PORTS,
     SERVER_READINESS,
 )
+from bevel_tui.platforms.fabric.exposure.password_names import SET_PASSWORDS_CONTAINER
+from bevel_tui.platforms.fabric.names import fabric_roles, read_state_database
 from bevel_tui.platforms.fabric.steps.containers import has_grpc_web
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ReleaseStep

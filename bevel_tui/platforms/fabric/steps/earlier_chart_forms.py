@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.platforms.common.container_changes import CONTAINER_CHANGES, NO_DOWNLOADS
-from bevel_tui.platforms.fabric import patch_names
+from bevel_tui.platforms.fabric.charts import patch_names
 from bevel_tui.records.steps import EarlierForm
 
 #: patches that are not worth restarting a node or rerunning a completed Job for

@@ -12,10 +12,10 @@ from itertools import permutations
 
 from bevel_tui.charts.corrections import Correction, mark_correction
 from bevel_tui.platforms.fabric.channel_members import owner_of
-from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
+from bevel_tui.platforms.fabric.charts.chart_facts import CA_CERTS
+from bevel_tui.platforms.fabric.charts.orderer_roots import ROOT_KEY, ROOT_PREFIX
+from bevel_tui.platforms.fabric.charts.patch_names import ADDED_ROOTS, BLOCK_FROM_PEER, LATEST_JOIN_BLOCK
 from bevel_tui.platforms.fabric.history import ChannelHistory
-from bevel_tui.platforms.fabric.orderer_roots import ROOT_KEY, ROOT_PREFIX
-from bevel_tui.platforms.fabric.patch_names import ADDED_ROOTS, BLOCK_FROM_PEER, LATEST_JOIN_BLOCK
 from bevel_tui.platforms.fabric.steps.ordering_changes import list_admitted_owners
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Organization

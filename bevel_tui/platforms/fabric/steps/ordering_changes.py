@@ -19,8 +19,8 @@ from dataclasses import dataclass, replace
 from bevel_tui.platforms.common.container_changes import ContainerChange, correct_containers
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.channel_members import Update
+from bevel_tui.platforms.fabric.charts.patch_names import ORDERER_CA_BY_ADDRESS
 from bevel_tui.platforms.fabric.history import ChannelHistory, get_channel_history
-from bevel_tui.platforms.fabric.patch_names import ORDERER_CA_BY_ADDRESS
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ReleaseStep, Step

@@ -12,7 +12,7 @@ from bevel_tui.platforms.common.organizations import read_subject
 from bevel_tui.platforms.common.shared_names import cluster_key, storage_class
 from bevel_tui.platforms.common.step_ids import dns_step_id
 from bevel_tui.platforms.common.volumes import uses_cluster_class
-from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, TOOLS_IMAGE
+from bevel_tui.platforms.fabric.charts.chart_facts import CA_CERTS, ORDERER_TLS, TOOLS_IMAGE
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.exposure.password_steps import plan_secrets, restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version, has_upstream_nodes

@@ -15,7 +15,8 @@ from bevel_tui.platforms.common.organizations import domain_of, founder, namespa
 from bevel_tui.platforms.common.service_names import choose_service_suffix, has_short_names
 from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id, release_id
-from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, PUBLIC_OPERATIONS
+from bevel_tui.platforms.fabric.charts.chart_facts import CA_CERTS, ORDERER_TLS, PUBLIC_OPERATIONS
+from bevel_tui.platforms.fabric.charts.patch_names import METRICS, SERVER_MSP
 from bevel_tui.platforms.fabric.expected import manifests
 from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS, VERSION
 from bevel_tui.platforms.fabric.images import chart_version
@@ -30,7 +31,6 @@ from bevel_tui.platforms.fabric.names import (
     releases_by_role,
 )
 from bevel_tui.platforms.fabric.node_identity import NODE_IDENTITY
-from bevel_tui.platforms.fabric.patch_names import METRICS, SERVER_MSP
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers, has_grpc_web

@@ -11,8 +11,8 @@ import zlib
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from bevel_tui.platforms.fabric import channel_update_chart
 from bevel_tui.platforms.fabric.channel_members import Update
+from bevel_tui.platforms.fabric.charts import channel_update_chart
 from bevel_tui.platforms.fabric.history import ChannelHistory
 from bevel_tui.platforms.fabric.steps.channel_updates import Signatures
 from bevel_tui.records.network import Network, Organization

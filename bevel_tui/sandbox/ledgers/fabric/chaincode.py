@@ -17,15 +17,15 @@ import zlib
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from bevel_tui.platforms.fabric.chart_facts import INIT_ONCE_LINE
-from bevel_tui.platforms.fabric.definitions.policies import parse_policy
-from bevel_tui.platforms.fabric.patched_scripts import (
+from bevel_tui.platforms.fabric.charts.chart_facts import INIT_ONCE_LINE
+from bevel_tui.platforms.fabric.charts.patched_scripts import (
     APPROVAL_EXISTS_LINE,
     APPROVAL_ONLY_LINE,
     COLLECTIONS_FILE,
     read_endorser_lines,
     read_sequence_lines,
 )
+from bevel_tui.platforms.fabric.definitions.policies import parse_policy
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT, RunningNode, running_nodes
 from bevel_tui.sandbox.ledgers.fabric.channels import connect_peer, require_msp
 from bevel_tui.sandbox.ledgers.fabric.ledgers import InstalledPackage, Ledgers, SimulatedChannel, SimulatedDefinition

@@ -11,7 +11,7 @@ import json
 from dataclasses import asdict
 from typing import Any
 
-from bevel_tui.platforms.fabric.channel_update_chart import NOTHING, UPDATE_KEY
+from bevel_tui.platforms.fabric.charts.channel_update_chart import NOTHING, UPDATE_KEY
 from bevel_tui.platforms.fabric.organization_file import OrganizationFile
 from bevel_tui.sandbox.ledgers.fabric.channels import require_msp
 from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, digest

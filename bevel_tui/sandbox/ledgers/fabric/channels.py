@@ -11,8 +11,8 @@ import json
 from contextlib import suppress
 from typing import Any
 
-from bevel_tui.platforms.fabric.chart_facts import PEER_WAIT_LINE
-from bevel_tui.platforms.fabric.failover import BLOCK_FROM_PEER_LINE
+from bevel_tui.platforms.fabric.charts.chart_facts import PEER_WAIT_LINE
+from bevel_tui.platforms.fabric.charts.failover import BLOCK_FROM_PEER_LINE
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest

@@ -7,9 +7,9 @@ import secrets
 import time
 from collections.abc import Sequence
 
-from bevel_tui.platforms.fabric import gateway_messages
 from bevel_tui.platforms.fabric.explorer.ledger_blocks import VALIDATION_CODES
-from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal, Signer
+from bevel_tui.platforms.fabric.messages import gateway_messages
+from bevel_tui.platforms.fabric.messages.gateway_messages import ChaincodeProposal, Signer
 from bevel_tui.protobuf import read_bytes
 from bevel_tui.reachability.protocols.grpc_call import GrpcError
 from bevel_tui.sandbox.ledgers.common.sample_client import WriteOutcome, keep_writing, list_reachable_nodes

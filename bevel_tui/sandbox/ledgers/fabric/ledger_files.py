@@ -11,7 +11,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.platforms.fabric.crc32c import compute_crc32c
+from bevel_tui.platforms.fabric.stored_data.crc32c import compute_crc32c
 from bevel_tui.protobuf import encode
 from bevel_tui.sandbox.ledgers.fabric.config_messages import encode_consensus_type
 from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, LedgerDisk, Ledgers, SimulatedChannel

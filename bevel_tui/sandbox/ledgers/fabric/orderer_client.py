@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from contextlib import suppress
 
-from bevel_tui.platforms.fabric.orderer_roots import ROOTS
+from bevel_tui.platforms.fabric.charts.orderer_roots import ROOTS
 from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext

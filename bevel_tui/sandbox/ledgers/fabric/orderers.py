@@ -13,7 +13,7 @@ import hashlib
 import re
 from dataclasses import replace
 
-from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE
+from bevel_tui.platforms.fabric.charts.patched_scripts import EVERY_ORDERER_LINE
 from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.join_blocks import fetch_join_block, list_founders
 from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, Ledgers, SimulatedChannel, digest

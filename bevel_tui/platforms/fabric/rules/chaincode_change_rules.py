@@ -11,9 +11,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.platforms.fabric.chaincode_rules import KEEP_COLLECTION, find_policy_problems
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define, list_places
 from bevel_tui.platforms.fabric.names import chaincodes
+from bevel_tui.platforms.fabric.rules.chaincode_rules import KEEP_COLLECTION, find_policy_problems
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.records.effects import CONTRACT, Effect, make_effect
 from bevel_tui.records.network import Network

@@ -6,7 +6,7 @@ signer computes the update from the channel's current configuration, and signs a
 
 from __future__ import annotations
 
-from bevel_tui.platforms import fabric
+from bevel_tui.platforms.fabric import charts
 from bevel_tui.text.shell import read_script
 
 #: the subjects that change the consenters
@@ -51,7 +51,7 @@ def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "memb
 
 def _join_parts(*names: str) -> str:
     parts = (read_script(__file__, f"{name}.sh") for name in ("begin", *names))
-    return read_script(fabric.__file__, "find_orderer.sh") + "".join(parts)
+    return read_script(charts.__file__, "find_orderer.sh") + "".join(parts)
 
 
 def read_store_script() -> str:

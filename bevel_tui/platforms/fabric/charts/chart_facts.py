@@ -8,9 +8,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
+from bevel_tui.platforms.fabric.charts.patch_names import NO_GRPC_WEB, OPERATIONS_ROUTE, PEER_WAIT
 from bevel_tui.platforms.fabric.images import BEVEL_CA, BEVEL_TOOLS
 from bevel_tui.platforms.fabric.msp import SECRET_PARTS
-from bevel_tui.platforms.fabric.patch_names import NO_GRPC_WEB, OPERATIONS_ROUTE, PEER_WAIT
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import ReleaseStep
 

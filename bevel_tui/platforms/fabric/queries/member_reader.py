@@ -23,8 +23,8 @@ from bevel_tui.platforms.fabric.definitions.ledger_messages import (
     read_channel_policy,
     read_definitions,
 )
-from bevel_tui.platforms.fabric.gateway_messages import EVALUATE, ChaincodeProposal, make_proposal_request
 from bevel_tui.platforms.fabric.members import hash_public_key
+from bevel_tui.platforms.fabric.messages.gateway_messages import EVALUATE, ChaincodeProposal, make_proposal_request
 from bevel_tui.platforms.fabric.msp import CHANNEL_PARTS, Msp
 from bevel_tui.platforms.fabric.names import chaincodes, channels, fabric_roles, has_system_channel, list_partners
 from bevel_tui.platforms.fabric.queries.peer_gateway import PeerGateway, open_gateway, query_definitions

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.membership import list_nodes
-from bevel_tui.platforms.fabric import channel_update_chart
+from bevel_tui.platforms.fabric.charts import channel_update_chart
 from bevel_tui.platforms.fabric.names import chaincodes, channels, fabric_roles, list_all_participants
 from bevel_tui.records.network import Network
 

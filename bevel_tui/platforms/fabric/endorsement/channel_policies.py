@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.platforms.fabric.chaincode_absence_rules import ChannelCommit, list_absence_effects
 from bevel_tui.platforms.fabric.channel_members import Update, name_list
 from bevel_tui.platforms.fabric.definitions.committed import list_places
 from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met, is_custom_rule
+from bevel_tui.platforms.fabric.endorsement.chaincode_absence_rules import ChannelCommit, list_absence_effects
 from bevel_tui.platforms.fabric.history import ChannelHistory, list_established_channels, read_facts, read_policies
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_all_participants
 from bevel_tui.platforms.fabric.settings import Chaincode

@@ -13,9 +13,9 @@ from collections.abc import Collection, Iterable, Sequence
 from functools import partial
 
 from bevel_tui.platforms.common.chain_files import ChainFiles, Consenters, FileReader
-from bevel_tui.platforms.fabric import block_files
-from bevel_tui.platforms.fabric.member_reader import read_consenters
-from bevel_tui.platforms.fabric.raft_log import read_log_end
+from bevel_tui.platforms.fabric.queries.member_reader import read_consenters
+from bevel_tui.platforms.fabric.stored_data import block_files
+from bevel_tui.platforms.fabric.stored_data.raft_log import read_log_end
 from bevel_tui.protobuf import read_bytes, read_number
 from bevel_tui.records.network import Network
 

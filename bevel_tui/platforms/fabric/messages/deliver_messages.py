@@ -5,7 +5,7 @@ from __future__ import annotations
 import secrets
 import time
 
-from bevel_tui.platforms.fabric.gateway_messages import Signer
+from bevel_tui.platforms.fabric.messages.gateway_messages import Signer
 from bevel_tui.protobuf import encode
 
 DELIVER = {"peer": "/protos.Deliver/Deliver", "orderer": "/orderer.AtomicBroadcast/Deliver"}

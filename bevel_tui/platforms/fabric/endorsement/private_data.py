@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from bevel_tui.platforms.common.private_stores import PrivateStore
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.fabric.endorsers import build_collection_writes
+from bevel_tui.platforms.fabric.endorsement.endorsers import build_collection_writes
 from bevel_tui.platforms.fabric.names import (
     chaincodes,
     channels,

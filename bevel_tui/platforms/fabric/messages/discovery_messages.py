@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from bevel_tui.platforms.fabric.gateway_messages import Signer
+from bevel_tui.platforms.fabric.messages.gateway_messages import Signer
 from bevel_tui.protobuf import encode, read_bytes, read_fields, read_number, read_text
 
 DISCOVER = "/discovery.Discovery/Discover"

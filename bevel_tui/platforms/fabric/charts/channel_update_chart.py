@@ -12,9 +12,9 @@ from __future__ import annotations
 
 from bevel_tui.charts.pod_behaviour import describe_pods, init_container, job_container
 from bevel_tui.platforms.common import manifest_builders, shared_charts
-from bevel_tui.platforms.fabric.channel_update_scripts import make_script, read_store_script
-from bevel_tui.platforms.fabric.chart_facts import FabricChart, list_admin_msp_items
-from bevel_tui.platforms.fabric.orderer_roots import ROOT_KEY, ROOTS, build_root_volume
+from bevel_tui.platforms.fabric.charts.channel_update_scripts import make_script, read_store_script
+from bevel_tui.platforms.fabric.charts.chart_facts import FabricChart, list_admin_msp_items
+from bevel_tui.platforms.fabric.charts.orderer_roots import ROOT_KEY, ROOTS, build_root_volume
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import ReleaseStep
 

@@ -9,7 +9,7 @@ from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.fabric.channel_members import owner_of
 from bevel_tui.platforms.fabric.history import ChannelHistory
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, list_partners
-from bevel_tui.platforms.fabric.orderer_rules.orderer_change import ConsenterChange
+from bevel_tui.platforms.fabric.rules.orderers.orderer_change import ConsenterChange
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
 from bevel_tui.text.enumerations import join_names

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from bevel_tui.platforms.common.chain_files import RaftLogEnd
-from bevel_tui.platforms.fabric.crc32c import compute_crc32c
+from bevel_tui.platforms.fabric.stored_data.crc32c import compute_crc32c
 from bevel_tui.protobuf import read_bytes, read_number
 
 #: record types [etcd: wal/wal.go]

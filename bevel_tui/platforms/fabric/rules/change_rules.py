@@ -13,7 +13,6 @@ from bevel_tui.platforms.common.absence import make_need
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.service_names import refuse_naming_change
-from bevel_tui.platforms.fabric.chaincode_change_rules import list_chaincode_effects
 from bevel_tui.platforms.fabric.channel_members import (
     ManualChanges,
     UnsignedUpdate,
@@ -22,7 +21,7 @@ from bevel_tui.platforms.fabric.channel_members import (
     name_list,
     owner_of,
 )
-from bevel_tui.platforms.fabric.channel_policies import check_chaincodes
+from bevel_tui.platforms.fabric.endorsement.channel_policies import check_chaincodes
 from bevel_tui.platforms.fabric.history import (
     ChannelHistory,
     compare_with_ledger,
@@ -41,11 +40,12 @@ from bevel_tui.platforms.fabric.names import (
     list_custom_msp_ids,
     read_state_database,
 )
-from bevel_tui.platforms.fabric.orderer_rules.announcements import describe_changes
-from bevel_tui.platforms.fabric.orderer_rules.orderer_change import list_consenter_changes
-from bevel_tui.platforms.fabric.orderer_rules.refusals import check_dropped_channels, check_orderer_counts
 from bevel_tui.platforms.fabric.partners.membership_rules import list_partner_effects
 from bevel_tui.platforms.fabric.renewal.users import list_users
+from bevel_tui.platforms.fabric.rules.chaincode_change_rules import list_chaincode_effects
+from bevel_tui.platforms.fabric.rules.orderers.announcements import describe_changes
+from bevel_tui.platforms.fabric.rules.orderers.orderer_change import list_consenter_changes
+from bevel_tui.platforms.fabric.rules.orderers.refusals import check_dropped_channels, check_orderer_counts
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.effects import CHANNEL, GENESIS, USER, Effect, make_effect
 from bevel_tui.records.network import Network, Organization

@@ -10,7 +10,7 @@ from bevel_tui.platforms.fabric.channel_members import list_orderers, name_list,
 from bevel_tui.platforms.fabric.configuration.channel_settings import SEPARATOR
 from bevel_tui.platforms.fabric.history import ChannelHistory, list_organizations_with_keys, read_facts
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
-from bevel_tui.platforms.fabric.orderer_rules.orderer_change import ConsenterChange
+from bevel_tui.platforms.fabric.rules.orderers.orderer_change import ConsenterChange
 from bevel_tui.records.effects import CHANNEL, GENESIS, Effect, make_effect
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.text.enumerations import join_names

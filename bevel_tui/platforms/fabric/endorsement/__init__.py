@@ -1,0 +1,1 @@
+"""Work out whose peers a chaincode needs, and which peers store its private data."""

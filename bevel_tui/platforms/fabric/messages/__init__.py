@@ -1,0 +1,1 @@
+"""Encode and decode the protobuf messages of Fabric's gRPC services."""

@@ -1,0 +1,1 @@
+"""Validate a Fabric preset, and refuse or announce the changes to a running network."""

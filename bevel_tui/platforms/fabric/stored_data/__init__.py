@@ -1,0 +1,1 @@
+"""Read the files in the volume of a stopped peer or orderer."""
