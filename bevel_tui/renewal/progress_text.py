@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from bevel_tui import api
 from bevel_tui.diagnosis.certificate_list import format_day
 from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes, make_sentence
+from bevel_tui.plan.build import build
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import HandoffStep
@@ -68,4 +68,4 @@ def list_next_steps(network: Network, renewed: Sequence[Renewal]) -> list[str]:
 
 
 def _list_shared_secrets(network: Network) -> set[str]:
-    return {step.source.name for step in api.plan(network).steps if isinstance(step, HandoffStep) and not step.managed}
+    return {step.source.name for step in build(network).steps if isinstance(step, HandoffStep) and not step.managed}
