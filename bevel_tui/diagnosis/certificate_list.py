@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from typing import Literal
 
-from bevel_tui.diagnosis.certificate import Certificate
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.platforms.common.module_protocols import Certificates
@@ -24,6 +24,32 @@ SOON = 90 * 86400.0
 _COPIES = frozenset({"cacrt", "cacerts", "tlscacerts", "admincerts", "ca.crt", "cacert", "rootca", "truststore.jks"})
 #: lines about a certificate in the evidence of a TLS check
 _CERTIFICATE_LINE = LazyRegex(r"certificate (subject|issuer|expires|SHA-256): (.+)")
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Certificate:
+    """A certificate that was found in a Secret or in a TLS handshake.
+
+    `not_after` is in seconds since the epoch, and `left` is the number of seconds until then, by the cluster's clock.
+    `place` is ``namespace/Secret``, where `key` is the data key, or ``host:port`` if `source` is ``handshake``.
+    `copies` lists other Secrets with the same certificate, as ``cluster: namespace/Secret``. `organization` is empty
+    for a cluster's gateway.
+    """
+
+    not_after: float
+    left: float
+    cluster: str
+    network: str
+    platform: str
+    organization: str
+    source: Literal["secret", "handshake"]
+    place: str
+    key: str
+    subject: str
+    issuer: str
+    authority: bool
+    fingerprint: str
+    copies: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from bevel_tui.diagnosis.certificate import Certificate
-from bevel_tui.diagnosis.certificate_list import expiry, read_handshake
+from bevel_tui.diagnosis.certificate_list import Certificate, expiry, read_handshake
 from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
 from bevel_tui.records.gateways.routes import covers_host
 from bevel_tui.records.snapshot import Snapshot

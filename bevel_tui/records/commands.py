@@ -1,7 +1,7 @@
 """The commands that findings, checks and repairs suggest, as values.
 
 A rule says what to run, without knowing how this machine reaches the cluster. `CommandAccess` is added at the end, and
-`ShellCommand.render` produces the text. `command_parsing` reads it back from stored results.
+`ShellCommand.render` produces the text. `advised_record` reads it back from stored results.
 """
 
 from __future__ import annotations

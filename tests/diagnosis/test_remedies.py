@@ -9,7 +9,7 @@ import pytest
 
 from bevel_tui.diagnosis.knowledge.entries import load_table
 from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
-from bevel_tui.records.command_parsing import parse_command
+from bevel_tui.records.advised_record import parse_command
 from bevel_tui.records.commands import CommandAccess, CommandEffect, bevel_tui_command, build_rollback, kubectl
 from bevel_tui.records.remedy import Basis, Remedy, choose_remedy
 from tests.diagnosis.known_findings import FINDINGS

@@ -12,8 +12,8 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.steps.release_digests import expected_digest
 from bevel_tui.platforms.common.organizations import read_subject
 from bevel_tui.platforms.common.step_ids import dns_step_id
+from bevel_tui.platforms.fabric.steps.organizations import ca_subject
 from bevel_tui.platforms.fabric.steps.planner import steps
-from bevel_tui.platforms.fabric.steps.subjects import ca_subject
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, SecretValue
 from tests.platforms.networks import REGISTRY, VAULT, besu, fabric
 

@@ -14,7 +14,7 @@ from cryptography import x509
 from cryptography.x509.oid import NameOID
 
 from bevel_tui.network.model import Organization
-from bevel_tui.platforms.fabric.steps.subjects import ca_subject, component_subject
+from bevel_tui.platforms.fabric.steps.organizations import ca_subject, component_subject
 from bevel_tui.sandbox.ledger_certificates import make_subject
 
 COMPANIES = (

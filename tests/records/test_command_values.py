@@ -8,8 +8,8 @@ import pytest
 
 from bevel_tui.reachability.protocols.streams import FailureKind
 from bevel_tui.reachability.remedies import Remedies
+from bevel_tui.records.advised_record import parse_remedy
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.command_parsing import parse_remedy
 from bevel_tui.records.commands import CommandAccess, kubectl
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.text.shell import quoted

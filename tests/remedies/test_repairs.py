@@ -10,7 +10,7 @@ from bevel_tui.api.backup import restore_backup, take_backup
 from bevel_tui.api.repairs import is_fix, list_repairs
 from bevel_tui.diagnosis.rules.manual_changes import list_read_objects
 from bevel_tui.diagnosis.snapshot_file import from_tree
-from bevel_tui.records.command_parsing import parse_command
+from bevel_tui.records.advised_record import parse_command
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.faults.inject import activate_fault

@@ -20,7 +20,7 @@ from bevel_tui.views.findings.finding_groups import describe_cause, state_group_
 from bevel_tui.views.findings.problems import from_finding
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.report import facts
-from bevel_tui.views.situation.meters import name_scopes
+from bevel_tui.views.situation.evaluate import name_scopes
 from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView
 from tests.diagnosis.ledger_snapshots import HEALTHY, TWO, describe, take

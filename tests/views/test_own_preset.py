@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.records.command_parsing import parse_command
+from bevel_tui.records.advised_record import parse_command
 from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.findings import Diagnosis, Facts, Finding
 from bevel_tui.ui.dashboard.action_dialog import shorten_command

@@ -21,7 +21,7 @@ from bevel_tui.views.deployment.run_problems import draw_action_items, list_fail
 from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.hosts.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.local_findings import add_node_names
-from bevel_tui.views.situation.current_events import list_current_events
+from bevel_tui.views.situation.chains import list_current_events
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView

@@ -7,8 +7,7 @@ import json
 import re
 
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.diagnosis.certificate import Certificate
-from bevel_tui.diagnosis.certificate_list import SOON, Expiry, format_day
+from bevel_tui.diagnosis.certificate_list import SOON, Certificate, Expiry, format_day
 from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.display.time_formats import format_time_left
 

@@ -14,14 +14,16 @@ import re
 import tempfile
 from collections.abc import Iterator
 from dataclasses import replace
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 from urllib.parse import quote, urlsplit, urlunsplit
 
 from bevel_tui.clusters.kube import logins, oidc, proxies, tls, validate_context
-from bevel_tui.clusters.kube.client_certificate import raise_if_expired
+from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.contexts import Kubeconfig, kubeconfig_paths, read
 from bevel_tui.clusters.kube.exec_plugins import Credential, Plugin
+from bevel_tui.diagnosis.preflight.access import check_client_certificate
 from bevel_tui.masking.known_secrets import register_secret
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
@@ -332,3 +334,13 @@ def _private_file(folder: Path, name: str, content: bytes) -> str:
     path.touch(0o600)
     path.write_bytes(content)
     return str(path)
+
+
+def raise_if_expired(context: str, rejected: Credential) -> None:
+    """Raise AccessError if the rejected credential is an expired client certificate with no token."""
+    if rejected.pair is None or rejected.token:
+        return
+    problem = check_client_certificate(rejected.pair[0], datetime.now(UTC))
+    if problem is not None and problem.severity == "error":
+        message = f"Access to the cluster in context {context!r} was denied: {problem.cause}."
+        raise AccessError(Code.ACCESS_DENIED, "certificate-expired", message, remedy=problem.remedy)

@@ -7,8 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.certificate import Certificate
-from bevel_tui.diagnosis.certificate_list import SOON, expiry, find_certificate_rules, find_namespace_owner, format_day
+from bevel_tui.diagnosis.certificate_list import (
+    SOON,
+    Certificate,
+    expiry,
+    find_certificate_rules,
+    find_namespace_owner,
+    format_day,
+)
 from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, locate, may_be_created, snapshot_rule
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
 from bevel_tui.diagnosis.lazy_regex import LazyRegex

@@ -2,23 +2,29 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from functools import reduce
 
 from bevel_tui.diagnosis.configuration.chain_configuration import list_validator_changes, name_addresses
-from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
+from bevel_tui.diagnosis.finding import ClusterItem, find_access, snapshot_rule
 from bevel_tui.diagnosis.health.chain_facts import describe_missed_turns, read_chain_facts
 from bevel_tui.diagnosis.health.chain_validators import Seat, ValidatorSet, find_activity, find_history
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.waiting_transactions import WaitingGroup
-from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
-from bevel_tui.diagnosis.rules.vote_commands import build_removal_vote
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_pods, read_shape
 from bevel_tui.network.fatal_losses import list_critical_clusters
-from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
+from bevel_tui.platforms.common.checks import ValidatorRules
+from bevel_tui.platforms.common.quorums import count_majority
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_json_request, kubectl
 from bevel_tui.records.findings import FindingDraft
+from bevel_tui.records.network import Network
 from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.text import shell
 from bevel_tui.text.enumerations import join_names
 
 TURNS = "LEDGER-TURNS"
@@ -184,3 +190,48 @@ def _list_evidence(states: Sequence[NodeState], group: WaitingGroup) -> Iterator
     entries = sorted(group.entries, key=lambda entry: entry.sender.is_local)
     for state, sender, seconds in {entry.sender.sender: entry for entry in entries}.values():
         yield f"{sender.sender}: nonce {sender.nonce} has waited {seconds:.0f} s at {state.node}"
+
+
+def build_removal_vote(
+    snapshot: Snapshot, network: Network, validators: ValidatorSet, address: str
+) -> ShellCommand | None:
+    """Return the command, or None if this operator does not run a working majority.
+
+    A validator that has voted the other way keeps that vote, but those that are left out can never form a majority.
+    """
+    rules = platform(network.platform.type).checks().validator_rules
+    if rules is None:
+        return None
+    method = rules.find_vote_method(network)
+    request = {"jsonrpc": "2.0", "id": 1, "method": method, "params": [address, False]}
+    body = json.dumps(request, separators=(",", ":"))
+    voters = [seat.state for seat in validators.seats if seat.state and seat.state.has_answered and not seat.is_missing]
+    voters.sort(key=lambda state: (state.cluster, state.node.release))
+    commands = [
+        command for state in voters if state.node.managed and (command := _build_request(snapshot, rules, state, body))
+    ]
+    majority = count_majority(len(validators.seats))
+    return reduce(ShellCommand.and_then, commands[:majority]) if len(commands) >= majority else None
+
+
+def _build_request(snapshot: Snapshot, rules: ValidatorRules, state: NodeState, body: str) -> ShellCommand | None:
+    """A closed organization's voting API is only served inside the cluster, by a container that has Node.js."""
+    cluster = snapshot.cluster(state.cluster)
+    pods = list_node_pods(cluster, state) if cluster else []
+    if any(container.name == rules.proxy_container for pod in pods for container in pod.pod_spec.containers):
+        url = f"http://127.0.0.1:{rules.proxy_port}"
+        script = f'http.request("{url}",{{method:"POST"}},r=>r.pipe(process.stdout)).end(process.argv[1])'
+        words = (
+            "exec",
+            state.pod,
+            "-c",
+            rules.proxy_container,
+            "--",
+            "node",
+            "-e",
+            shell.quoted(script),
+            shell.quoted(body),
+        )
+        return ShellCommand("kubectl", words, state.node.namespace).bind(find_access(snapshot, state.cluster, None))
+    endpoint = next((one for one in state.endpoints if one.id.endswith("/rpc") and one.gateway), None)
+    return build_json_request(f"http://{endpoint.host}:{endpoint.port}", body) if endpoint else None

@@ -17,12 +17,13 @@ from bevel_tui.network.pending_names import name_pending_steps
 from bevel_tui.plan.change_list.edit_steps import trace_edits
 from bevel_tui.plan.change_list.pending_work import PendingWork
 from bevel_tui.plan.change_list.preset_rows import PresetEdit, list_ledger_entries
-from bevel_tui.plan.change_list.revocation_rows import list_revocation_rows
 from bevel_tui.plan.decide.decision import NOTHING, pair_releases
 from bevel_tui.plan.decide.gate.destructive_changes import is_harmless
 from bevel_tui.plan.decide.moves.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.observed.organization_certificates import list_own_organizations
+from bevel_tui.plan.observed.user_states import find_record
 from bevel_tui.plan.unapplied_changes import has_changed
 from bevel_tui.platforms.common.step_ids import RELEASE_PURPOSES
 from bevel_tui.records.change_rows import ChangeRow
@@ -38,6 +39,7 @@ _STEP_SUBJECTS = {
     "namespace": "namespace {name}",
     "secret": "Secret {name}",
 }
+_REVOKING_CODES = ("user-revoked", "strangers-revoked")
 
 
 def list_change_rows(proposal: Proposal) -> tuple[ChangeRow, ...]:
@@ -272,3 +274,18 @@ def _name_step(step: Step) -> str:
     else:
         name = _STEP_SUBJECTS.get(step.kind, "{name}").format(name=name)
     return f"{step.organization}: {name}" if step.organization else name
+
+
+def list_revocation_rows(proposal: Proposal) -> Iterator[ChangeRow]:
+    """Yield a row for each organization that revokes a certificate, or has lists that a channel may be missing.
+
+    A run also compares the channels of the other organizations, in case their records were lost. That is only a
+    precaution, so it gets no row.
+    """
+    if not proposal.revoking:
+        return
+    names = {effect.subject.partition("/")[0] for effect in proposal.effects if effect.code in _REVOKING_CODES}
+    for own in list_own_organizations(proposal.network, proposal.running):
+        name = own.organization.name
+        if name in proposal.revoking and (name in names or find_record(own, proposal.running).lists):
+            yield ChangeRow(sign="~", subject=f"{name}: revocation lists", detail="in its channels")

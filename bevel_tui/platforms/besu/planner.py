@@ -17,12 +17,12 @@ from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.membership import plan_membership
 from bevel_tui.platforms.besu.partners import external_nodes, joined_chain
 from bevel_tui.platforms.besu.patches import table
-from bevel_tui.platforms.besu.storage_format import ARCHIVE_VARIABLES
-from bevel_tui.platforms.besu.transaction_pool import has_sequenced_pool
+from bevel_tui.platforms.besu.storage_format import ARCHIVE_VARIABLES, PRIVATE_PROFILES
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import Ports, founder, is_joining
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.pod_roles import read_preset_env
 from bevel_tui.platforms.common.service_names import has_short_names
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import monitoring, passwords
@@ -223,3 +223,16 @@ def _choose_role(release: NamedRelease) -> Role:
 def _drop_cpu_limit(values: Mapping[str, Any]) -> dict[str, object]:
     settings = {key: value for key, value in values["node"]["besu"].items() if key != "resources"}
     return {**values, "node": {**values["node"], "besu": settings}}
+
+
+def has_sequenced_pool(network: Network, cluster: str, role: Role) -> bool:
+    """Return whether the role's `env` selects the sequenced pool, or the legacy one, which has the same options.
+
+    Besu does not start if it gets an option of another pool. [besu: TransactionPoolOptions.java,
+    profiles/enterprise-private.toml]
+    """
+    variables = read_preset_env(network, cluster, role)
+    if "BESU_TX_POOL" in variables:
+        return str(variables["BESU_TX_POOL"]).upper() in ("SEQUENCED", "LEGACY")
+    is_private = str(variables.get("BESU_PROFILE")).upper() in PRIVATE_PROFILES
+    return is_private and versions.has_change(versions.read_version(network), "profiles")

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable, Iterator
 
 from bevel_tui.platforms.common.admin_ports import find_admin_ports
-from bevel_tui.platforms.common.checks import Checks
+from bevel_tui.platforms.common.checks import Checks, HeightQuery
 from bevel_tui.platforms.common.exposure import NamespaceObjects, find_secret_readers
-from bevel_tui.platforms.substrate import best_block, probes
+from bevel_tui.platforms.substrate import probes
 from bevel_tui.platforms.substrate.expected_objects import GENESIS, SUDO_KEY, SUDO_SECRET
+from bevel_tui.platforms.substrate.names import RPC_PORT
+from bevel_tui.reachability.protocols.http import http
+from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
@@ -19,6 +23,20 @@ _ADMIN_PORTS = {
     9944: "a node's unsafe RPC methods",
     5001: "an IPFS node's API",
 }
+
+
+async def _read_height(target: Target) -> int | None:
+    body = json.dumps([{"jsonrpc": "2.0", "id": 0, "method": "chain_getHeader", "params": []}]).encode()
+    response = await http(
+        target, None, False, {}, method="POST", headers={"Content-Type": "application/json"}, body=body
+    )
+    match json.loads(response.body):
+        case [{"result": {"number": str(number)}}]:
+            return int(number, 16)
+    return None
+
+
+HEIGHT_QUERY = HeightQuery({"validator": RPC_PORT, "member": RPC_PORT}, _read_height)
 
 
 def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
@@ -51,7 +69,7 @@ def _find_exposures(network: Network, organization: Organization, objects: Names
 CHECKS = Checks(
     find_exposures=_find_exposures,
     health=probes,
-    height_query=best_block.HEIGHT_QUERY,
+    height_query=HEIGHT_QUERY,
     common=_describe_ledger,
     no_transaction="Bevel's Substrate image cannot sign transactions, and the funded account's key stays in the cluster",
 )

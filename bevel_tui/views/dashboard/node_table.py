@@ -8,8 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.certificate import Certificate
-from bevel_tui.diagnosis.certificate_list import SOON, format_day
+from bevel_tui.diagnosis.certificate_list import SOON, Certificate, format_day
 from bevel_tui.diagnosis.node_certificates import find_node_certificate
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line, Span, glyph, strip_styles, style

@@ -9,12 +9,13 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.object_fields import list_recent_events
 from bevel_tui.diagnosis.recovery import find_change
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence
 from bevel_tui.kubernetes_objects.changed_objects import CREATED, DELETED, describe_fields, name_object
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.objects import parse_time
+from bevel_tui.records.objects import KubeEvent, KubeObject, Pod, parse_time
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ChangedObject, Snapshot
 from bevel_tui.text.display.state_labels import CAUSE, SUSPECT, plural
@@ -28,7 +29,6 @@ from bevel_tui.views.findings.finding_groups import (
     state_cause,
 )
 from bevel_tui.views.situation.causes import MarkedCause, is_expected
-from bevel_tui.views.situation.current_events import list_current_events
 from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, QuorumMeter, Situation
 from bevel_tui.views.situation.node_marks import is_about_node
 from bevel_tui.views.situation.periods import convert_time, find_failure_time
@@ -44,6 +44,7 @@ _NO_CAUSE = "No cause has been found yet."
 _KEEP_WATCHING = "If this persists, test every connection with `bevel-tui check`."
 _CLIENT_ANSWERS = {"yes": "can", "no": "cannot", "unknown": "may be unable to"}
 _MEMBER_ANSWERS = {"yes": "counts", "no": "is missing", "unknown": "could not be checked"}
+_MAX_EVENTS = 4
 
 
 def list_cluster_chains(snapshot: Snapshot, diagnosis: Diagnosis) -> list[CausalChain]:
@@ -282,3 +283,31 @@ def describe_manual_change(change: ChangedObject) -> str:
     if change.fields in ((CREATED,), (DELETED,)):
         return f"{'Created' if change.fields == (CREATED,) else 'Deleted'}{means}: {name_object(change)}."
     return f"Changed{means}: {name_object(change)} ({describe_fields(change)})."
+
+
+def list_current_events(snapshot: Snapshot, subject: ScreenSubject) -> list[str]:
+    """Return an object's latest warning event for each reason, oldest first.
+
+    Kubernetes keeps events for an hour after their cause has gone, so those that the object has got past are left out.
+    """
+    cluster = snapshot.cluster(subject.cluster)
+    obj = cluster.find(subject.kind, subject.namespace, subject.name) if cluster else None
+    if cluster is None or obj is None:
+        return []
+    events = [event for event in list_recent_events(cluster, obj, subject.kind) if event.type == "Warning"]
+    current = [event for event in events if subject.kind != "Pod" or not _has_pod_recovered(obj, event)]
+    messages = {event.reason: event.message for event in reversed(current[:_MAX_EVENTS])}
+    return [f"Event {reason}: {message}" for reason, message in messages.items()]
+
+
+def _has_pod_recovered(obj: KubeObject, event: KubeEvent) -> bool:
+    """Return whether the pod has since got past the stage that the event is about."""
+    pod = Pod(obj)
+    if event.reason == "FailedScheduling":
+        return bool(pod.pod_spec.node_name)
+    last_seen = event.last_seen_at or 0.0
+    ready = pod.condition("Ready")
+    if ready.is_true:
+        return last_seen <= (ready.changed_at or 0.0)
+    initialized = pod.condition("Initialized")
+    return initialized.is_true and last_seen < (initialized.changed_at or 0.0)

@@ -11,7 +11,6 @@ from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.node_questions import NodeQuestion, NodeReply, QuestionSession
 from bevel_tui.platforms.common.pod_commands import PodRunner
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.fabric.health.configuration_question import CONFIGURATION_QUESTION
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures, probe_log_level
 from bevel_tui.platforms.fabric.health.node_figures import read_page, read_requests
 from bevel_tui.platforms.fabric.health.probes import fabric_operations, probe_ca, probe_grpc
@@ -41,6 +40,15 @@ _JOB_NEEDS = {
     **dict.fromkeys(("fabric-chaincode-install", "fabric-external-chaincode-install"), JobNeeds(serving=("peer",))),
     **dict.fromkeys((*TRANSACTION_CHARTS, "fabric-chaincode-invoke"), JobNeeds(("orderer", "peer"))),
 }
+
+
+async def _ask_node(session: QuestionSession) -> NodeReply:
+    from bevel_tui.platforms.fabric.health.read_configuration import read_configurations
+
+    return NodeReply(configurations=await read_configurations(session))
+
+
+CONFIGURATION_QUESTION = NodeQuestion(frozenset({"peer", "orderer"}), _ask_node)
 
 
 async def _probe_operations(endpoint: Endpoint, target: Target, trust: Trust | None, pause: float = 1.0) -> ProbeResult:
