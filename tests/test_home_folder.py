@@ -17,7 +17,7 @@ from bevel_tui.records.commands import CommandAccess, ShellCommand
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import SecretValue
 from bevel_tui.text.shell import helm, kubectl
-from tests.platforms.besu_partners import make_genesis
+from tests.platforms.besu.partners import make_genesis
 
 
 @pytest.fixture

@@ -26,7 +26,6 @@ sys.path.insert(0, str(ROOT))
 
 import yaml  # noqa: E402
 
-from bevel_tui.charts.chart_files import digest  # noqa: E402
 from bevel_tui.clusters.helm.chart_sources import ChartLocator  # noqa: E402
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts  # noqa: E402
 from bevel_tui.network.model import ChartSource  # noqa: E402
@@ -35,6 +34,11 @@ from bevel_tui.records.errors import BevelError  # noqa: E402
 from bevel_tui.records.steps import ReleaseStep  # noqa: E402
 from tests.charts import credential_checks, rendering, shipped_presets  # noqa: E402
 from tests.tools import binaries  # noqa: E402
+
+try:
+    from bevel_tui.charts.chart_files import digest
+except ImportError:  # a commit before 0.10.0
+    from bevel_tui.records.chart_files import digest
 
 NO_CHARTS = 3
 #: presets of which every release is rendered, because the checks for exposure read whole namespaces

@@ -32,7 +32,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [demo, sequences, sandbox, operations, commands, screens, control-plane, environments, core, lint]
+        stage: [demo, sequences, sandbox, operations, parts, commands, screens, control-plane, environments, core, lint]
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ github.event_name == 'schedule' && 120 || 40 }}
     steps:

@@ -9,7 +9,7 @@ from bevel_tui.backup.backup_file import Backup
 from bevel_tui.backup.decide.restore_target import decide_target
 from bevel_tui.plan.observed.cluster_identities import Home
 from bevel_tui.plan.observed.stored_records import StoredHistory, founding_ref, inventory_ref
-from tests.plan.placement_worlds import deploy_world, drill, make_network, move, read_site
+from tests.plan.decide.placement_worlds import deploy_world, drill, make_network, move, read_site
 from tests.sequences.backup_stories import back_up, play, restore, succeed
 from tests.sequences.operator import PRESET, SPARE
 

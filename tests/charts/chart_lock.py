@@ -31,7 +31,7 @@ _PATCH_CODE = (
     "clusters/helm/private_copy.py",
     "clusters/helm/large_numbers.py",
     "clusters/helm/subcharts.py",
-    "records/chart_files.py",
+    "charts/chart_files.py",
 )
 _CONSTANT = re.compile(r"\b(?:([a-z_]+)\.)?(_?[A-Z][A-Z0-9_]+)\b")
 _FUNCTION = re.compile(r"\b(?:([a-z_]+)\.)?([a-z_]+)\(")

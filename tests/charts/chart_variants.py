@@ -24,7 +24,7 @@ from tests.charts.long_names import make_longest
 from tests.charts.shipped_presets import PRESETS, read_preset
 from tests.charts.topologies import GROWN, MORE, TOPOLOGIES
 from tests.gateways.pairs import make_pair
-from tests.platforms.besu_partners import make_settings
+from tests.platforms.besu.partners import make_settings
 from tests.platforms.networks import CLUSTERS, NO_CA, besu, fabric, quorum
 
 _PLAN_CASES = sorted((Path(__file__).parents[1] / "plan" / "cases").glob("*.yaml"))

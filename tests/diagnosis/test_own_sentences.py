@@ -35,7 +35,7 @@ AVOID_REPEATS = {
     "cli/output/short_summary.py",
     "operations/deploy/dns/dns_step.py",
     "views/checks.py",
-    "views/problems.py",
+    "views/findings/problems.py",
 }
 
 

@@ -93,7 +93,7 @@ class Stage:
         (self.home / "network.yaml").write_text(preset)
         shutil.copy(self.home / "bevels.yaml", self.home / "bevel-network.yaml")
         (self.home / "assets").mkdir(exist_ok=True)
-        shutil.copy(ROOT / "tests" / "operations" / "ledger" / "solc_output.json", self.home / "assets")
+        shutil.copy(ROOT / "tests" / "explorer" / "solc_output.json", self.home / "assets")
         shutil.copy(self.runs()[-1] / "events.jsonl", self.home / "events.jsonl")
 
     def runs(self) -> list[Path]:

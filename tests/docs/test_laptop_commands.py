@@ -9,7 +9,7 @@ import pytest
 
 from tests.cli.conftest import bevel  # noqa: F401 - a fixture
 from tests.docs.pages import ROOT, commands
-from tests.operations.deploy.laptop_cluster import MINIKUBE, serve_laptop
+from tests.operations.deploy.admission.laptop_cluster import MINIKUBE, serve_laptop
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

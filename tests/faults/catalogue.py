@@ -41,7 +41,7 @@ MODULES = (
     "tests.faults.test_connections",
     "tests.faults.test_virtual",
     "tests.control_plane.test_faults",
-    "tests.operations.deploy.test_memory",
+    "tests.operations.deploy.run.test_memory",
     "tests.operations.deploy.test_run",
 )
 

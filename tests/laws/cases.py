@@ -8,8 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from tests.network.documents import BESU, FABRIC, QUORUM, change
-from tests.platforms.besu_partners import AUDITOR, make_file
-from tests.platforms.fabric_partner import make_entry
+from tests.platforms.besu.partners import AUDITOR, make_file
+from tests.platforms.fabric.partners import make_entry
 
 #: the gate or a rule refuses it, at least without consent
 REFUSED = "refused"

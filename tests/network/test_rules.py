@@ -34,8 +34,8 @@ from tests.network.documents import (
     organization,
 )
 from tests.network.strategies import networks
-from tests.platforms.besu_partners import BANK, make_file, make_settings
-from tests.platforms.fabric_partner import make_entry
+from tests.platforms.besu.partners import BANK, make_file, make_settings
+from tests.platforms.fabric.partners import make_entry
 
 SERVER: Json = {"name": "asset", "external": {"address": "asset.example.test:7052"}, "version": "1"}
 MIRROR = ("pods", {"mirror": "registry.example.test"})

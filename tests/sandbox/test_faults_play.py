@@ -25,7 +25,7 @@ from tests.sandbox.fault_playback import (
     play_clusters,
     play_objects,
 )
-from tests.views.marks import draw_snapshot, list_marks
+from tests.views.situation.marks import draw_snapshot, list_marks
 from tests.virtual import play
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]

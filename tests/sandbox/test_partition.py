@@ -26,7 +26,7 @@ from bevel_tui.text.display.state_labels import CAUSE
 from bevel_tui.views.network_state import evaluate_networks
 from tests.deployed import with_deployed_copy
 from tests.sandbox.health_watch import find_line, wait_for_health, wait_for_roots, watch_healthy_network
-from tests.views.marks import draw_snapshot, list_marks
+from tests.views.situation.marks import draw_snapshot, list_marks
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 

@@ -10,7 +10,7 @@ import copy
 from random import Random
 from typing import Any
 
-from tests.platforms.besu_partners import AUDITOR
+from tests.platforms.besu.partners import AUDITOR
 from tests.sequences.commands import deploy_edit
 from tests.sequences.operations import Operation, register
 from tests.sequences.operator import Operator

@@ -8,7 +8,7 @@ from pathlib import Path
 from random import Random
 
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
-from tests.platforms.fabric_partner import make_definition
+from tests.platforms.fabric.partners import make_definition
 from tests.sequences.judge import ViolationError
 from tests.sequences.operations import register
 from tests.sequences.operator import Operator

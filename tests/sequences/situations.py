@@ -17,7 +17,7 @@ from typing import Any
 import yaml
 
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
-from tests.platforms.besu_partners import make_file, make_genesis, make_settings
+from tests.platforms.besu.partners import make_file, make_genesis, make_settings
 from tests.sequences.cluster_changes import MANUAL_MARK, OFFICE_RANGE
 from tests.sequences.commands import TIMEOUT_OPTION
 from tests.sequences.judge import ViolationError

@@ -11,7 +11,7 @@ import pytest
 
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from tests.docs.pages import ROOT
-from tests.platforms.besu_partners import BANK, KEYS, make_file, make_genesis
+from tests.platforms.besu.partners import BANK, KEYS, make_file, make_genesis
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.situations import write_joining_preset
 from tests.sequences.story_steps import read_data, refuse, starting_from, succeed, told

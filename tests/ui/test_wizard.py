@@ -26,7 +26,7 @@ from bevel_tui.ui.wizard.context_rows import column_widths, shortened
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.start import StartScreen
-from tests.platforms.besu_partners import make_file
+from tests.platforms.besu.partners import make_file
 from tests.ui.contrast import legible
 from tests.ui.snapshot import SIZES, picture, running, settle, wait_for_text
 from tests.ui.wizard import (

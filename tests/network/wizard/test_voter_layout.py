@@ -18,7 +18,7 @@ from bevel_tui.network.wizard.questions import SECTIONS
 from bevel_tui.network.wizard.settings import find_lock
 from bevel_tui.network.wizard.summary import list_permanent_choices
 from bevel_tui.platforms.registry import PLATFORMS
-from tests.platforms.besu_partners import make_file
+from tests.platforms.besu.partners import make_file
 
 CONTEXTS = [f"bevel-{name}" for name in ("east", "west", "north", "south", "oslo", "lima", "pune", "kobe")]
 CHAINCODE = {"name": "assets", "version": "1", "external": {"image": "registry.example/assets:1"}}

@@ -18,7 +18,7 @@ from bevel_tui.platforms.common.versions.version_facts import list_version_notes
 from tests.charts.rendering import from_bevels_charts
 from tests.laws.world import World
 from tests.plan.planned_pods import list_releases, make_document
-from tests.platforms.besu_partners import make_settings
+from tests.platforms.besu.partners import make_settings
 from tests.tools import binaries
 
 PERMISSIONING = "BESU_PERMISSIONS_ACCOUNTS_CONTRACT_ENABLED"

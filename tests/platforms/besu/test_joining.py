@@ -19,7 +19,7 @@ from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.wizard.preset_file import PresetFile, write_preset
 from tests.network.documents import change
-from tests.platforms.besu_partners import AUDITOR, BANK, KEYS, make_file, make_genesis, make_settings
+from tests.platforms.besu.partners import AUDITOR, BANK, KEYS, make_file, make_genesis, make_settings
 from tests.sequences.networks import preset
 
 NOW = 1_800_000_000

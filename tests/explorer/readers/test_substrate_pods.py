@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.substrate.explorer import ledger_reader
 from bevel_tui.platforms.substrate.explorer.ledger_reader import parse_extrinsic
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
-from tests.platforms.ledger.pod_shell import Shell
+from tests.explorer.readers.pod_shell import Shell
 
 #: a time that a block has set (Timestamp.set, 1625708208001 ms, as codec libraries test it), and a transaction of the public
 #: development account Alice with a signature of filler

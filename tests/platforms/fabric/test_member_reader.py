@@ -10,7 +10,7 @@ import pytest
 
 from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition_list, name_list
 from bevel_tui.platforms.fabric.queries import member_reader
-from tests.platforms.chaincode_network import IMAGE, make_network
+from tests.platforms.fabric.chaincode_network import IMAGE, make_network
 
 
 def make_lists(configuration: int, definition: int) -> dict[str, dict[str, str]]:

@@ -31,7 +31,7 @@ from tests.diagnosis.fixture_files import FILES, read
 from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, TWO, besu_pages, describe, each, take
 from tests.ui.dashboard.recorded import healthy
 
-STORED = sorted(Path(__file__).parents[1].rglob("*.json.gz"))
+STORED = sorted(Path(__file__).parents[2].rglob("*.json.gz"))
 
 
 def sample(paths, step):

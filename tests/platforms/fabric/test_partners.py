@@ -18,8 +18,8 @@ from bevel_tui.platforms.fabric.partners.command_effects import refuse_expired_p
 from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.protobuf import encode
 from bevel_tui.records.errors import BevelError
-from tests.platforms.fabric_partner import make_certificate, make_definition
-from tests.platforms.fabric_records import assets, deployed, failed, leaving, releases
+from tests.platforms.fabric.partners import make_certificate, make_definition
+from tests.platforms.fabric.records import assets, deployed, failed, leaving, releases
 from tests.platforms.networks import fabric
 
 JOINT_POLICY = "AND('aMSP.peer','BankMSP.peer')"

@@ -12,7 +12,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.build import build
 from bevel_tui.plan.ownership import awaited_steps, owed_steps
-from tests.platforms.fabric_records import deployed, failed
+from tests.platforms.fabric.records import deployed, failed
 
 NAMES = ("supplychain", "carrier", "manufacturer")
 

@@ -102,14 +102,14 @@ def test_an_outage_that_began_unobserved_has_a_minimum_length():
 
 @pytest.mark.parametrize(("name", "minutes"), [("besu-grown-rounds", (13, 14)), ("fabric-read-only-orderers", (1, 1))])
 def test_blocks_and_pods_date_an_outage_from_before_the_dashboard(name, minutes):
-    snapshot = load(Path(__file__).parents[1] / "diagnosis" / "real" / f"{name}.json.gz")
+    snapshot = load(Path(__file__).parents[2] / "diagnosis" / "real" / f"{name}.json.gz")
     (situation,) = evaluate_situations(snapshot, diagnose(snapshot)).values()
     assert (snapshot.taken - situation.open_outage.start) // 60 in minutes
     assert not situation.open_outage.is_start_known
 
 
 def test_a_fast_clock_on_this_machine_does_not_lengthen_an_outage():
-    snapshot = load(Path(__file__).parents[1] / "diagnosis" / "real" / "besu-grown-rounds.json.gz")
+    snapshot = load(Path(__file__).parents[2] / "diagnosis" / "real" / "besu-grown-rounds.json.gz")
     clusters = tuple(replace(one, access=replace(one.access, skew=-300.0)) for one in snapshot.clusters)
     snapshot = replace(snapshot, clusters=clusters)
     (situation,) = evaluate_situations(snapshot, diagnose(snapshot)).values()
@@ -301,7 +301,7 @@ def test_an_unrecognized_log_line_is_a_cause_only_a_minute_after_an_outage():
 
 @pytest.mark.parametrize("name", ["fabric-wrong-tls-secret", "besu-blocked-port"])
 def test_an_open_dashboard_names_the_cause_of_a_fault_that_shows_at_a_restart(name):
-    faulty = load(Path(__file__).parents[1] / f"diagnosis/real/{name}.json.gz")
+    faulty = load(Path(__file__).parents[2] / f"diagnosis/real/{name}.json.gz")
     diagnosis = diagnose(faulty)
     (fresh,) = evaluate_situations(faulty, diagnosis).values()
     working = Recovery(Health("yes"), Diagnosis(findings=()))

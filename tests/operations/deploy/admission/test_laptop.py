@@ -17,7 +17,7 @@ from bevel_tui.network import load, shipped
 from bevel_tui.records.events import StepFinished
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.cli.conftest import bevel  # noqa: F401 - a fixture
-from tests.operations.deploy.laptop_cluster import MINIKUBE, put_nodes_on_one_host, serve_laptop
+from tests.operations.deploy.admission.laptop_cluster import MINIKUBE, put_nodes_on_one_host, serve_laptop
 
 pytestmark = pytest.mark.sandbox
 

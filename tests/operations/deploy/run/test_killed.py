@@ -24,7 +24,7 @@ from bevel_tui.records.steps import CheckStep, ReleaseStep
 from tests.marks import repeat_except
 from tests.operations.deploy.recorded import Moment, PresetWorld, Recording, planned, references, started, virtual
 
-PRESETS = sorted(path.stem for path in (Path(__file__).parents[3] / "presets").glob("*.yaml"))
+PRESETS = sorted(path.stem for path in (Path(__file__).parents[4] / "presets").glob("*.yaml"))
 #: what differs between two deployments that are the same, in metadata and in the labels of Helm's records
 _TIMES = {"uid", "creationTimestamp", "resourceVersion", "generation"}
 _COUNTS = {"modifiedAt", "version"}

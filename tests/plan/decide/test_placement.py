@@ -17,7 +17,7 @@ from bevel_tui.plan.observed.placement import Standing, find_standing, select_na
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef
-from tests.plan.placement_worlds import deploy_world, drill, make_network, move, read_site
+from tests.plan.decide.placement_worlds import deploy_world, drill, make_network, move, read_site
 
 COMMANDS = {
     "stop": {"name": "destroy"},

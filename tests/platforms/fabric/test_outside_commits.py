@@ -11,8 +11,8 @@ from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
 from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition_list
 from bevel_tui.platforms.fabric.configuration.definition_settings import list_preset_settings
 from bevel_tui.platforms.fabric.definitions.committed import Definition
-from tests.platforms.chaincode_network import IMAGE, make_network
-from tests.platforms.fabric_records import deployed, releases, stored
+from tests.platforms.fabric.chaincode_network import IMAGE, make_network
+from tests.platforms.fabric.records import deployed, releases, stored
 
 POLICY = "OR('carrierMSP.peer')"
 SOURCE = {"source": "assets", "registry": "example.test", "version": "h000000001"}

@@ -22,9 +22,9 @@ from tests.diagnosis.record import comparable
 from tests.remedies.cases import CASES
 from tests.ui.dashboard.recorded import cluster_dead, healthy, scaled_to_zero, unasked, unfinished
 from tests.ui.runs import recording
-from tests.views.marks import draw_snapshot, list_marks
+from tests.views.situation.marks import draw_snapshot, list_marks
 
-DIAGNOSIS = Path(__file__).parents[1] / "diagnosis"
+DIAGNOSIS = Path(__file__).parents[2] / "diagnosis"
 RECORDINGS = {path.stem.partition("sandbox-")[2]: path for path in DIAGNOSIS.glob("fixtures/*/must-sandbox-*.yaml")}
 NAMESPACE, WORKLOAD = "carrier-bes", "besu-node-member-carrier-1"
 

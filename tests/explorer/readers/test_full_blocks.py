@@ -19,7 +19,7 @@ from bevel_tui.platforms.ethereum.explorer import ledger_reader
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
-from tests.platforms.ledger.pod_shell import BLOCK, Shell
+from tests.explorer.readers.pod_shell import BLOCK, Shell
 
 NETWORK = load("besu-one-cluster")
 HEIGHT = 1

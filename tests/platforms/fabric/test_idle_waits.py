@@ -11,7 +11,7 @@ from bevel_tui.plan.graph import sort_steps
 from bevel_tui.plan.step_queries import select_releases
 from tests.charts.shipped_presets import read_preset
 
-PRESETS = Path(__file__).parents[2] / "presets"
+PRESETS = Path(__file__).parents[3] / "presets"
 
 
 def plan_preset(name):

@@ -9,8 +9,8 @@ import pytest
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.platforms.common.permanent_facts import LedgerLists
 from bevel_tui.platforms.fabric.health.rewinds import list_undone_changes
-from tests.platforms.fabric_partner import make_entry
-from tests.platforms.fabric_records import deployed, leaving
+from tests.platforms.fabric.partners import make_entry
+from tests.platforms.fabric.records import deployed, leaving
 from tests.platforms.networks import fabric
 
 ORDERS = {"name": "orders"}

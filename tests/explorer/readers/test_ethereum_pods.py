@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.explorer.ledger_pods import make_height
 from bevel_tui.platforms.ethereum.explorer.ledger_pod_reader import follow_in_pods
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
-from tests.platforms.ledger.pod_shell import BLOCK, Shell
+from tests.explorer.readers.pod_shell import BLOCK, Shell
 
 NEWEST = int(BLOCK["number"], 16)
 TRANSACTION = BLOCK["transactions"][0]["hash"]

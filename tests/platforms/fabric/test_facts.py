@@ -10,7 +10,7 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import to_data
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.fabric.history import read_facts
-from tests.platforms.fabric_records import assets, deployed, failed, leaving, releases, stored
+from tests.platforms.fabric.records import assets, deployed, failed, leaving, releases, stored
 from tests.platforms.networks import fabric
 
 

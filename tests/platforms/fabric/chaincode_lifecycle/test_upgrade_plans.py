@@ -14,7 +14,7 @@ from bevel_tui.plan.corrections import revert_missing_corrections
 from bevel_tui.plan.ownership import awaited_steps, owed_steps
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.fabric.charts.patch_names import LEDGER_SEQUENCE, PRESENT_ENDORSERS
-from tests.platforms.fabric_records import deployed, releases, stored
+from tests.platforms.fabric.records import deployed, releases, stored
 from tests.platforms.networks import fabric
 
 EVERYONE = "AND('aMSP.peer','bMSP.peer','cMSP.peer')"

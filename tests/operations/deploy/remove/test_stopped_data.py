@@ -11,7 +11,7 @@ from bevel_tui.plan.observed.volume_marks import ANNOTATION, read_mark
 from bevel_tui.records.steps import ObjectRef, SecretStep
 from tests.deployed import with_deployed_copy
 
-TINY = str(Path(__file__).parents[2] / "faults" / "tiny.yaml")
+TINY = str(Path(__file__).parents[3] / "faults" / "tiny.yaml")
 
 
 async def destroy(deployed, **options):

@@ -20,7 +20,7 @@ import pytest
 
 from bevel_tui.platforms.common.log_pattern import read_log_patterns
 from bevel_tui.platforms.fabric.charts.channel_update_scripts import make_script
-from tests.platforms.fabric_partner import make_certificate, make_definition
+from tests.platforms.fabric.partners import make_certificate, make_definition
 
 RECORDED = Path(__file__).parent / "channel_update"
 pytestmark = pytest.mark.skipif(shutil.which("jq") is None, reason="jq is not installed")
