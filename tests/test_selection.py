@@ -10,7 +10,8 @@ import yaml
 from tests.selection import QUICK_ENTRIES, QUICK_SET, TESTS
 
 ROOT = TESTS.parent
-PACKAGES = sorted(path.parent.name for path in (ROOT / "bevel_tui").glob("*/__init__.py"))
+#: `engine` only keeps released import paths working
+PACKAGES = sorted({path.parent.name for path in (ROOT / "bevel_tui").glob("*/__init__.py")} - {"engine"})
 
 
 def read_source(entry: str) -> str:
