@@ -9,10 +9,10 @@ import json
 from collections.abc import Mapping
 
 from bevel_tui.clusters.public_material import Place
-from bevel_tui.interop.export.yaml_text import dump_document
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.registry import platform
+from bevel_tui.text.yaml_documents import dump_document
 
 
 def find_places(network: Network, plan: Plan) -> tuple[Place, ...]:

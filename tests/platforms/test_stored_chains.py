@@ -11,7 +11,7 @@ from bevel_tui.operations.volumes.read_positions import read_chains
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.platforms.ethereum import stored_chains
-from bevel_tui.platforms.fabric.explorer.ledger_blocks import hash_header
+from bevel_tui.platforms.fabric.messages.block_format import hash_header
 from bevel_tui.platforms.fabric.stored_data.crc32c import compute_crc32c
 from bevel_tui.platforms.fabric.stored_data.raft_log import read_log_end
 from bevel_tui.platforms.fabric.stored_data.stored_chains import find_chains, read_last_block

@@ -11,9 +11,9 @@ import re
 from bevel_tui.interop.export import prerequisites
 from bevel_tui.interop.export.manual_steps import find_holds
 from bevel_tui.interop.export.releases import ExportPlan, ExportTarget, export_values, release_folder
-from bevel_tui.interop.export.yaml_text import dump_documents
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.text.yaml_documents import dump_documents
 
 NAMESPACE = "argocd"
 WAVE = "argocd.argoproj.io/sync-wave"

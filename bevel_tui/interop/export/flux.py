@@ -13,9 +13,9 @@ from typing import Any
 from bevel_tui.interop.export import prerequisites
 from bevel_tui.interop.export.manual_steps import find_holds
 from bevel_tui.interop.export.releases import ExportPlan, ExportTarget, MissingValue, export_values, release_folder
-from bevel_tui.interop.export.yaml_text import dump_documents
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.text.yaml_documents import dump_documents
 
 #: the namespace of Flux's objects
 NAMESPACE = "flux-system"

@@ -14,8 +14,8 @@ from typing import Any
 from bevel_tui.interop.export import prerequisites
 from bevel_tui.interop.export.handoffs import slug
 from bevel_tui.interop.export.releases import ExportPlan, export_values, release_folder
-from bevel_tui.interop.export.yaml_text import dump_document
 from bevel_tui.records.steps import ReleaseStep, SecretValue
+from bevel_tui.text.yaml_documents import dump_document
 
 #: in seconds; matches bevel-tui's own timeout
 TIMEOUT = 900

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from bevel_tui.interop.export.releases import ExportPlan
-from bevel_tui.interop.export.yaml_text import dump_document
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView, KubeObject
 from bevel_tui.records.steps import ReleaseStep
+from bevel_tui.text.yaml_documents import dump_document
 
 
 def render_rule_files(export_plan: ExportPlan) -> dict[str, str]:

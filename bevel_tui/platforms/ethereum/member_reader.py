@@ -16,8 +16,7 @@ from typing import Any
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
-from bevel_tui.platforms.ethereum.explorer.abi import parse_hex
-from bevel_tui.platforms.ethereum.explorer.contracts.node_session import forward_node
+from bevel_tui.platforms.ethereum.forwarded_nodes import forward_node
 from bevel_tui.platforms.ethereum.members import VALIDATORS, derive_address
 from bevel_tui.platforms.ethereum.rpc_batches import request_batch
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
@@ -74,7 +73,8 @@ async def _query_node(network: Network, access: ContractAccess, node: NodeAccess
                 (signers,) = await request_batch(reached, [("clique_getSigners", ["latest"])], required=True)
                 addresses = [signer.lower() for signer in signers]
             else:
-                validators = decode_validators(parse_hex(header["extraData"]), is_istanbul=consensus == "ibft")
+                extra_data = bytes.fromhex(header["extraData"].removeprefix("0x"))
+                validators = decode_validators(extra_data, is_istanbul=consensus == "ibft")
                 addresses = [f"0x{address.hex()}" for address in validators]
         return int(header["number"], 16) if addresses else 0, addresses
     except (ProbeError, LedgerUnreadable, LookupError, TypeError, ValueError, AttributeError):

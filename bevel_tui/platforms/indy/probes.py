@@ -9,7 +9,7 @@ import time
 
 from bevel_tui.platforms.common.base58 import decode
 from bevel_tui.platforms.indy.curve_keys import curve_public, z85
-from bevel_tui.platforms.indy.explorer.ledger_transactions import LEDGERS
+from bevel_tui.platforms.indy.names import LEDGERS
 from bevel_tui.platforms.indy.pool_agreement import SIZE, read_facts
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, connected
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import base64
 import functools
-import hashlib
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -16,47 +15,11 @@ from datetime import datetime
 from typing import NamedTuple
 
 from bevel_tui.platforms.common.renewal.renewal_records import parse_certificate, subject_values
+from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES, hash_header
 from bevel_tui.protobuf import read_bytes, read_fields, read_text
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
 from bevel_tui.records.objects import JsonView
 
-#: transaction validation codes [fabric-protos: peer/transaction.proto, TxValidationCode]
-VALIDATION_CODES = {
-    **dict(
-        enumerate(
-            [
-                "VALID",
-                "NIL_ENVELOPE",
-                "BAD_PAYLOAD",
-                "BAD_COMMON_HEADER",
-                "BAD_CREATOR_SIGNATURE",
-                "INVALID_ENDORSER_TRANSACTION",
-                "INVALID_CONFIG_TRANSACTION",
-                "UNSUPPORTED_TX_PAYLOAD",
-                "BAD_PROPOSAL_TXID",
-                "DUPLICATE_TXID",
-                "ENDORSEMENT_POLICY_FAILURE",
-                "MVCC_READ_CONFLICT",
-                "PHANTOM_READ_CONFLICT",
-                "UNKNOWN_TX_TYPE",
-                "TARGET_CHAIN_NOT_FOUND",
-                "MARSHAL_TX_ERROR",
-                "NIL_TXACTION",
-                "EXPIRED_CHAINCODE",
-                "CHAINCODE_VERSION_CONFLICT",
-                "BAD_HEADER_EXTENSION",
-                "BAD_CHANNEL_HEADER",
-                "BAD_RESPONSE_PAYLOAD",
-                "BAD_RWSET",
-                "ILLEGAL_WRITESET",
-                "INVALID_WRITESET",
-                "INVALID_CHAINCODE",
-            ]
-        )
-    ),
-    254: "NOT_VALIDATED",
-    255: "INVALID_OTHER_REASON",
-}
 #: the header type of a configuration transaction [fabric-protos: common/common.proto, HeaderType]
 _CONFIG = 1
 _LIFECYCLE = {
@@ -132,13 +95,6 @@ def _make_block(
         transactions=transactions,
         details={key: value for key, value in details.items() if value},
     )
-
-
-def hash_header(number: int, previous: bytes, data: bytes) -> str:
-    """Return a block's hash in hex: the SHA-256 of its ASN.1-encoded header [fabric: protoutil/blockutils.go]."""
-    digits = number.to_bytes(number.bit_length() // 8 + 1, "big")
-    fields = b"".join(bytes([tag, len(value)]) + value for tag, value in ((2, digits), (4, previous), (4, data)))
-    return hashlib.sha256(bytes([0x30, len(fields)]) + fields).hexdigest()
 
 
 # ---------------------------------------------------------------- transactions

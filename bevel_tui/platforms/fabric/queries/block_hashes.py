@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common.node_questions import QuestionSession
-from bevel_tui.platforms.fabric.explorer.ledger_blocks import hash_header
 from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
+from bevel_tui.platforms.fabric.messages.block_format import hash_header
 from bevel_tui.platforms.fabric.messages.deliver_messages import DELIVER, make_seek_request
 from bevel_tui.protobuf import read_bytes, read_number
 from bevel_tui.records.network import Network

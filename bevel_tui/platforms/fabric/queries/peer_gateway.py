@@ -18,8 +18,8 @@ from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, No
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.fabric.definitions.ledger_messages import LedgerDefinition, read_definitions
-from bevel_tui.platforms.fabric.explorer.ledger_blocks import VALIDATION_CODES
 from bevel_tui.platforms.fabric.messages import gateway_messages as messages
+from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES
 from bevel_tui.platforms.fabric.messages.gateway_messages import ChaincodeProposal, Endorsed, Signer
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import fabric_roles

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from bevel_tui.platforms.fabric.explorer.ledger_blocks import hash_header
+from bevel_tui.platforms.fabric.messages.block_format import hash_header
 from bevel_tui.protobuf import decode_bytes, decode_varint, read_bytes, read_number
 
 HASH_SIZE = 32

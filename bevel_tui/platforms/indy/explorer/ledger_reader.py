@@ -9,9 +9,9 @@ from dataclasses import dataclass, field
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
 from bevel_tui.platforms.indy.checks import public_key
-from bevel_tui.platforms.indy.explorer.ledger_transactions import LEDGERS, list_validators, read_entry, read_size
+from bevel_tui.platforms.indy.explorer.ledger_transactions import list_validators, read_entry, read_size
 from bevel_tui.platforms.indy.members import STEWARDS
-from bevel_tui.platforms.indy.names import CLIENTS
+from bevel_tui.platforms.indy.names import CLIENTS, LEDGERS
 from bevel_tui.platforms.indy.probes import request_transaction
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.reachability.protocols.streams import ProbeError

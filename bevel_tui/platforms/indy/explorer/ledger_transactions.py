@@ -8,8 +8,6 @@ from collections.abc import Iterable, Mapping
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
 from bevel_tui.records.objects import JsonView
 
-#: the ledgers' names and their IDs in requests [plenum: common/constants.py]
-LEDGERS = {"domain": 1, "pool": 0, "config": 2}
 #: [plenum: common/transactions.py; indy-node: indy_common/transactions.py]
 _TYPES = {
     "0": "NODE",

@@ -7,8 +7,8 @@ import secrets
 import time
 from collections.abc import Sequence
 
-from bevel_tui.platforms.fabric.explorer.ledger_blocks import VALIDATION_CODES
 from bevel_tui.platforms.fabric.messages import gateway_messages
+from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES
 from bevel_tui.platforms.fabric.messages.gateway_messages import ChaincodeProposal, Signer
 from bevel_tui.protobuf import read_bytes
 from bevel_tui.reachability.protocols.grpc_call import GrpcError

@@ -15,7 +15,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bevel_tui.platforms.fabric.definitions.policies import DEFAULT_POLICIES, is_channel_policy_met
-from bevel_tui.platforms.fabric.explorer.ledger_blocks import hash_header
+from bevel_tui.platforms.fabric.messages.block_format import hash_header
 from bevel_tui.platforms.fabric.msp import Msp
 from bevel_tui.sandbox.clock import timestamp
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
-from bevel_tui.platforms.fabric.explorer.ledger_blocks import VALIDATION_CODES
+from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES
 from bevel_tui.sandbox.ledgers.common.process_counters import find_baseline
 from bevel_tui.sandbox.ledgers.fabric import blocks, replication
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT, RunningNode

@@ -12,11 +12,10 @@ from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.explorer.abi import Abi
+from bevel_tui.platforms.ethereum.forwarded_nodes import forward_node
 from bevel_tui.platforms.ethereum.rpc_batches import Request, send_batch, with_block_timeout
-from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView
@@ -69,19 +68,6 @@ async def open_session(
     raise BevelError(
         Code.LEDGER_UNREACHABLE, f"None of {organization.name}'s nodes responded.", details=tuple(problems)
     )
-
-
-async def forward_node(network: Network, access: ContractAccess, node: NodeAccess, stack: AsyncExitStack) -> NodeAccess:
-    """Forward a local port to a node's only pod, and return the node at that address.
-
-    The forwarded port goes directly to the node, so it needs no token.
-    """
-    service, _, namespace = node.endpoint.service.rpartition(":")[0].partition(".")
-    forwarding = access.forward_port(node.endpoint.cluster, namespace, f"{service}-0", HTTP_PORT)
-    target = Target(
-        "localhost", await stack.enter_async_context(forwarding), "127.0.0.1", Dialer(), network.probe.timeout
-    )
-    return replace(node, endpoint=replace(node.endpoint, protocol="http"), target=target, trust=None)
 
 
 @dataclass(frozen=True, slots=True)
