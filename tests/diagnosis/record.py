@@ -23,6 +23,7 @@ import yaml
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.snapshot_file import from_tree, to_tree
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from tests.diagnosis.unreported_faults import UnreportedFaultError
 
 FIXTURES = Path(__file__).parent / "fixtures"
 #: seconds since the epoch: 2026-01-01
@@ -172,10 +173,13 @@ def main(names: list[str]) -> None:
 
     logging.disable()  # servers that are struck complain of it
     with tempfile.TemporaryDirectory() as folder:
-        if placed:
-            play(fault_playback.play_objects(Path(folder) / "objects", placed, keep))
-        if cluster_wide:
-            play(fault_playback.play_clusters(Path(folder) / "clusters", cluster_wide, keep))
+        try:
+            if placed:
+                play(fault_playback.play_objects(Path(folder) / "objects", placed, keep))
+            if cluster_wide:
+                play(fault_playback.play_clusters(Path(folder) / "clusters", cluster_wide, keep))
+        except UnreportedFaultError as error:
+            refused.append(str(error))
     sys.exit("\n".join(sorted(said for said in refused if said)) or None)
 
 

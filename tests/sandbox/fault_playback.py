@@ -24,6 +24,7 @@ from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.fault import Fault
+from tests.diagnosis.unreported_faults import UnreportedFaultError, explain_unreported_fault, list_watched_objects
 
 #: seconds from the first symptom to the root; a whole second more, which time stamps of the API leave out
 BOUND, STAMP = 15.0, 1.0
@@ -323,6 +324,22 @@ async def mend(healers: dict[str, Callable[[], Awaitable[None]]], clients: dict[
             await remedy(clients.get(name) or clients["east"], name)
 
 
+async def require_reported(watched: Watched, diagnosis: Diagnosis, clients: dict[str, KubeClient]) -> None:
+    """Raise UnreportedFaultError, with an explanation for each fault whose code was never a root cause."""
+    explanations = []
+    for fault in watched.faults:
+        if fault.name in watched.told:
+            continue
+        if fault.scope == "cluster":
+            fault_objects = await list_watched_objects(clients[fault.name], None)
+        else:
+            fault_objects = await list_watched_objects(clients["east"], fault.name)
+        found_codes = [finding.code for finding in by_place(diagnosis, fault.name)]
+        explanations.append(explain_unreported_fault(fault, found_codes, fault_objects))
+    if explanations:
+        raise UnreportedFaultError("\n\n".join(explanations))
+
+
 async def play_objects(tmp_path: Path, placed: list[Fault], keep: Keep = lambda *_: None) -> None:
     """Play faults of objects, a namespace each."""
     async with sandbox(tmp_path, "east") as (running, clients):
@@ -341,7 +358,7 @@ async def play_objects(tmp_path: Path, placed: list[Fault], keep: Keep = lambda 
         watched = Watched(placed, dict.fromkeys((f.name for f in placed), began))
         async with api.watch(contexts=["east"], kubeconfig=str(running.kubeconfig)) as watching:
             diagnosis = await follow(watching, watched.see)
-            assert {f.name for f in placed} - watched.told.keys() == set()
+            await require_reported(watched, diagnosis, clients)
             assert watched.late() == {}
             for fault in placed:
                 found = by_place(diagnosis, fault.name)
@@ -380,7 +397,7 @@ async def play_clusters(tmp_path: Path, faults: list[Fault], keep: Keep = lambda
                     await clients[name].create(obj)
             watched = Watched(faults, dict.fromkeys(names, time.time()))
             diagnosis = await follow(watching, watched.see)
-            assert set(names) - watched.told.keys() == set()
+            await require_reported(watched, diagnosis, clients)
             assert watched.late() == {}
             for fault in faults:
                 assert roots(diagnosis, fault) == {fault.code}, (fault.name, by_place(diagnosis, fault.name))
