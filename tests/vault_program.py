@@ -18,7 +18,7 @@ from typing import Any
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
 
-from bevel_tui.platforms.common.renewal.vault_job import SCRIPT
+from bevel_tui.platforms.common.certificates.vault_job import SCRIPT
 
 _CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "bevel-tui-tests" / "vault"
 VAULT = shutil.which("vault") or shutil.which("vault", path=str(_CACHE / "bin"))
@@ -69,7 +69,7 @@ class VaultServer:
         return f"{text}.{base64.urlsafe_b64encode(signature).decode().rstrip('=')}"
 
     def run(self, folder: Path, tasks: Sequence[str], subject: str = "vault-auth") -> list[str]:
-        """The log of the script that writes certificates (`platforms.common.renewal.vault_job`)."""
+        """The log of the script that writes certificates (`platforms.common.certificates.vault_job`)."""
         token = folder / "jwt"
         token.write_text(self.token(subject))
         environment = {

@@ -13,7 +13,7 @@ import struct
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from bevel_tui.platforms.common.renewal.renewal_records import REVOKED, USER_STATE
+from bevel_tui.platforms.common.certificates.enrolment_records import REVOKED, USER_STATE
 from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.snapshot import CertificateFacts
 

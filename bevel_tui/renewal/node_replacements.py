@@ -25,8 +25,8 @@ from bevel_tui.operations.certificates.enrolment import run_renewal_job
 from bevel_tui.operations.certificates.organization_state import OrganizationRenewal
 from bevel_tui.operations.certificates.secret_data import finish_replacement, write_new_certificates
 from bevel_tui.plan.observed.organization_certificates import REMEDY, read_expiry, renewal_error
+from bevel_tui.platforms.common.certificates.enrolment_records import EnrolledIdentity, RenewedNode, compute_fingerprint
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, RenewedNode, compute_fingerprint
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Pod

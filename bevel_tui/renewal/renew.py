@@ -34,8 +34,8 @@ from bevel_tui.operations.certificates.secret_data import (
 )
 from bevel_tui.plan.observed.organization_certificates import CA_PERIOD, UNFINISHED, read_expiry, renewal_error
 from bevel_tui.plan.ownership import list_own_clusters
-from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate, lifetime
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, CertificateChange, EnrolledIdentity
+from bevel_tui.platforms.common.certificates.enrolment_records import BEFORE, CertificateChange, EnrolledIdentity
+from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate, lifetime
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal

@@ -25,16 +25,16 @@ from bevel_tui.operations.certificates.vault import replace_in_vault
 from bevel_tui.operations.connections import read_object
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.organization_certificates import read_expiry, renewal_error
-from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.renewal import wait_for_certificate_job
-from bevel_tui.platforms.common.renewal.certificates import with_certificate
-from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate, lifetime
-from bevel_tui.platforms.common.renewal.renewal_records import (
+from bevel_tui.platforms.common.certificates.enrolment_records import (
     BEFORE,
     compute_fingerprint,
     parse_certificate,
     subject_values,
 )
+from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate, lifetime
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.renewal import wait_for_certificate_job
+from bevel_tui.platforms.common.renewal.self_signed import with_certificate
 from bevel_tui.records.objects import Workload
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef, ReleaseStep

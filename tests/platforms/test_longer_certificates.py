@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 
-from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
-from bevel_tui.platforms.common.renewal.signing_job import build_job, read_signatures
+from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate
+from bevel_tui.platforms.common.certificates.signing_job import build_job, read_signatures
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
     issue_certificate,

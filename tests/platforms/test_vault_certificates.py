@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.platforms.common.renewal.certificates import with_certificate
-from bevel_tui.platforms.common.renewal.vault_job import read_refusals, replacing_task, setting_task
+from bevel_tui.platforms.common.certificates.vault_job import read_refusals, replacing_task, setting_task
+from bevel_tui.platforms.common.renewal.self_signed import with_certificate
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
     issue_certificate,

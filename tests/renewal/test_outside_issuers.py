@@ -14,8 +14,8 @@ from bevel_tui import api
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.observed.observed_state import NotObserved, ObjectList, ObservedCluster, ObservedState
-from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
-from bevel_tui.platforms.fabric.renewal.identities import CA_SECRET
+from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate
+from bevel_tui.platforms.fabric.certificates.identities import CA_SECRET
 from bevel_tui.renewal.decide.decide_renewal import list_due_renewals
 from bevel_tui.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certificate, key_pem, make_subject, new_key

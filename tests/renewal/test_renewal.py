@@ -14,7 +14,7 @@ from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes.node_control import restart_node
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.platforms.fabric.renewal.plan_renewal import STATES
+from bevel_tui.platforms.fabric.certificates.enrolment import STATES
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.renewal import Renewal

@@ -7,7 +7,7 @@ import pytest
 
 from bevel_tui.clusters.operation import StopSignal
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity
+from bevel_tui.platforms.common.certificates.enrolment_records import EnrolledIdentity
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.renewal import node_replacements
 

@@ -6,15 +6,15 @@ import base64
 
 import pytest
 
-from bevel_tui.platforms.common.renewal.renewal_records import (
+from bevel_tui.platforms.common.certificates.enrolment_records import (
     Enrolment,
     HeldCertificate,
     RenewedNode,
     find_refusal,
     parse_certificate,
 )
-from bevel_tui.platforms.fabric.renewal.identities import identities
-from bevel_tui.platforms.fabric.renewal.plan_renewal import build_renewal_job, read_results
+from bevel_tui.platforms.fabric.certificates.enrolment import build_renewal_job, read_results
+from bevel_tui.platforms.fabric.certificates.identities import identities
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
     issue_certificate,

@@ -18,9 +18,9 @@ from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
+from bevel_tui.platforms.common.certificates.enrolment_records import BEFORE
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.renewal.certificates import certificates_in
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE
+from bevel_tui.platforms.common.renewal.self_signed import certificates_in
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef

@@ -16,7 +16,7 @@ from bevel_tui.backup.decide.completeness import plan_steps
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed.fingerprints import list_password_secrets
 from bevel_tui.plan.observed.irreplaceable_objects import is_controller_managed, list_produced_objects
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, USER_STATE, read_public_key
+from bevel_tui.platforms.common.certificates.enrolment_records import BEFORE, USER_STATE, read_public_key
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject

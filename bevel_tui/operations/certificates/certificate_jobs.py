@@ -12,11 +12,11 @@ from bevel_tui.kubernetes_objects.restricted_job import MARK
 from bevel_tui.operations.certificates.organization_state import OrganizationRenewal, RenewalSite
 from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.plan.pod_settings import apply_to_job
-from bevel_tui.platforms.common.renewal import signing_job
-from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
-from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange
-from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
-from bevel_tui.platforms.common.renewal.script_job import ScriptJob
+from bevel_tui.platforms.common.certificates import signing_job
+from bevel_tui.platforms.common.certificates.enrolment_records import CertificateChange
+from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate
+from bevel_tui.platforms.common.certificates.revocation_lists import RevocationList
+from bevel_tui.platforms.common.certificates.script_job import ScriptJob
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import Object
 

@@ -8,8 +8,7 @@ from datetime import UTC, datetime, timedelta
 from bevel_tui.operations.certificates.certificate_jobs import run_script, sign_with_ca
 from bevel_tui.operations.certificates.organization_state import OrganizationRenewal
 from bevel_tui.plan.observed.organization_certificates import renewal_error
-from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
-from bevel_tui.platforms.common.renewal.renewal_records import (
+from bevel_tui.platforms.common.certificates.enrolment_records import (
     EnrolledIdentity,
     Enrolment,
     HeldCertificate,
@@ -19,6 +18,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     parse_certificate,
     read_dns_names,
 )
+from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate
 from bevel_tui.records.errors import BevelError, Code
 
 #: the lifetime of the certificates that the CA issues to nodes and users

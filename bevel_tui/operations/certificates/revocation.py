@@ -31,7 +31,7 @@ from bevel_tui.plan.observed.user_states import (
     find_users,
     list_own_identities,
 )
-from bevel_tui.platforms.common.renewal.renewal_records import (
+from bevel_tui.platforms.common.certificates.enrolment_records import (
     BEFORE,
     EARLIER_SERIALS,
     REPLACED,
@@ -42,8 +42,8 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     HeldCertificate,
     RevocationRequest,
 )
-from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
-from bevel_tui.platforms.common.renewal.vault_job import refer_to_secret
+from bevel_tui.platforms.common.certificates.revocation_lists import RevocationList
+from bevel_tui.platforms.common.certificates.vault_job import refer_to_secret
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 

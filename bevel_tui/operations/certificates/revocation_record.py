@@ -16,7 +16,12 @@ from bevel_tui.operations.certificates.certificate_jobs import change_ledger
 from bevel_tui.operations.certificates.organization_state import OrganizationRenewal
 from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.plan.observed.user_states import RevocationRecord, find_record
-from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, LISTS_KEY, REVOCATIONS, CertificateChange
+from bevel_tui.platforms.common.certificates.enrolment_records import (
+    IDENTITIES_KEY,
+    LISTS_KEY,
+    REVOCATIONS,
+    CertificateChange,
+)
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject
 

@@ -13,7 +13,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.certificates.organization_state import OrganizationRenewal, RenewalSite
 from bevel_tui.operations.certificates.vault import set_vault_entries
 from bevel_tui.plan.observed.organization_certificates import renewal_error
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, EnrolledIdentity, parse_certificate
+from bevel_tui.platforms.common.certificates.enrolment_records import BEFORE, EnrolledIdentity, parse_certificate
 from bevel_tui.records.steps import ObjectRef
 
 #: new Secret values by data key; None removes the key

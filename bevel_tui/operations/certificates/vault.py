@@ -11,7 +11,7 @@ from bevel_tui.operations.certificates.organization_state import OrganizationRen
 from bevel_tui.operations.object_parts import SCHEDULING, select_fields
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.organization_certificates import find_preparing_container, renewal_error
-from bevel_tui.platforms.common.renewal import vault_job
+from bevel_tui.platforms.common.certificates import vault_job
 from bevel_tui.records.objects import ContainerSpec, MutableObject, PodSpec, Workload
 
 

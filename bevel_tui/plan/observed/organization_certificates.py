@@ -9,13 +9,13 @@ from typing import cast
 
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
-from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.renewal.renewal_records import (
+from bevel_tui.platforms.common.certificates.enrolment_records import (
     EnrolledIdentity,
     Identities,
     RenewalModule,
     parse_certificate,
 )
+from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Object, Workload

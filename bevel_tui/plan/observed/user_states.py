@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates
-from bevel_tui.platforms.common.renewal.renewal_records import (
+from bevel_tui.platforms.common.certificates.enrolment_records import (
     IDENTITIES_KEY,
     LISTS_KEY,
     REVOCATIONS,
@@ -16,7 +16,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     REVOKING,
     EnrolledIdentity,
 )
-from bevel_tui.platforms.common.renewal.revocation_lists import read_serials
+from bevel_tui.platforms.common.certificates.revocation_lists import read_serials
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef

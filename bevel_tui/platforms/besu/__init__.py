@@ -82,7 +82,7 @@ PLATFORM = describe_platform(
         "history": "bevel_tui.platforms.besu.history",
         "partners": "bevel_tui.platforms.besu.partners.command_effects",
         "peer_lists": "bevel_tui.platforms.besu.peer_lists",
-        "tool_files": "bevel_tui.platforms.besu.partners.partner_files",
+        "tool_files": "bevel_tui.platforms.besu.explorer.partner_files",
         "keys": "bevel_tui.platforms.besu.keys",
         "changes": "bevel_tui.platforms.besu.network_changes",
     },

@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from bevel_tui.charts.pod_behaviour import ChartBehaviour
     from bevel_tui.platforms.common.access.contract_access import ContractAccess
     from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
+    from bevel_tui.platforms.common.certificates.advice import RenewalAdvice
     from bevel_tui.platforms.common.checks import Checks
     from bevel_tui.platforms.common.image_build import ImageBuild
     from bevel_tui.platforms.common.interop.adoption_records import AdoptedNamespace, Description
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
     from bevel_tui.platforms.common.private_stores import PrivateBlock
     from bevel_tui.platforms.common.quorums import LedgerNode
-    from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
+    from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret
     from bevel_tui.reachability.protocols.streams import Target
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
     from bevel_tui.records.effects import Effect

@@ -16,6 +16,7 @@ from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, Organ
 if TYPE_CHECKING:
     from types import ModuleType
 
+    from bevel_tui.platforms.common.certificates.enrolment_records import RenewalModule
     from bevel_tui.platforms.common.chain_files import StoredChains
     from bevel_tui.platforms.common.checks import Checks
     from bevel_tui.platforms.common.interop.network_yaml import BevelYaml
@@ -51,7 +52,6 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.permanent_facts import PermanentFacts
     from bevel_tui.platforms.common.private_stores import PrivateStore
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
-    from bevel_tui.platforms.common.renewal.renewal_records import RenewalModule
     from bevel_tui.records.effects import Effect
     from bevel_tui.records.objects import PodSpec
     from bevel_tui.records.pods import PodDefaults

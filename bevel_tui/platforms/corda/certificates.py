@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
+from bevel_tui.platforms.common.certificates.advice import RenewalAdvice
+from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret
 from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
 from bevel_tui.platforms.corda.names import is_enterprise, service_name
 from bevel_tui.records.network import Network, Organization

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from bevel_tui.platforms.common.certificates.advice import RenewalAdvice
 from bevel_tui.platforms.common.organizations import domain_of
-from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
+from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret
 from bevel_tui.platforms.ethereum.names import list_managers
 from bevel_tui.platforms.ethereum.rpc_interfaces import TLS_SECRET
 from bevel_tui.records.network import Network, Organization

@@ -6,11 +6,11 @@ import hashlib
 from collections.abc import Container, Iterator, Mapping
 from dataclasses import replace
 
+from bevel_tui.platforms.common.certificates.enrolment_records import read_public_key
 from bevel_tui.platforms.common.membership import Member, Membership
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
-from bevel_tui.platforms.common.renewal.renewal_records import read_public_key
 from bevel_tui.platforms.fabric.channel_members import Update, UpdatePlanner, name_list, withdraw_update
 from bevel_tui.platforms.fabric.endorsement.channel_policies import list_channels_to_read
 from bevel_tui.platforms.fabric.history import ChannelHistory, plan_changes, read_facts

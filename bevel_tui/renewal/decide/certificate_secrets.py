@@ -10,15 +10,15 @@ from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.plan.observed.organization_certificates import read_expiry
-from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret, certificates_in
-from bevel_tui.platforms.common.renewal.renewal_records import (
+from bevel_tui.platforms.common.certificates.enrolment_records import (
     BEFORE,
     describe_issuer,
     is_authority,
     is_self_signed,
     parse_certificate,
 )
+from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret, certificates_in
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.protocols.certificates import read_pem
 from bevel_tui.reachability.protocols.tls import covers_any_host

@@ -16,7 +16,7 @@ from bevel_tui.plan.observed.organization_certificates import (
     read_organization,
 )
 from bevel_tui.plan.observed.user_states import find_record, find_users, list_unfinished
-from bevel_tui.platforms.common.renewal.renewal_records import (
+from bevel_tui.platforms.common.certificates.enrolment_records import (
     REVOKED,
     EnrolledIdentity,
     describe_issuer,

@@ -17,10 +17,11 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 
-from bevel_tui.platforms.common.renewal import signing_job, wait_for_certificate_job
-from bevel_tui.platforms.common.renewal.certificates import certificates_in, with_certificate
-from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
-from bevel_tui.platforms.common.renewal.script_job import ScriptJob
+from bevel_tui.platforms.common.certificates import signing_job
+from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate
+from bevel_tui.platforms.common.certificates.script_job import ScriptJob
+from bevel_tui.platforms.common.renewal import wait_for_certificate_job
+from bevel_tui.platforms.common.renewal.self_signed import certificates_in, with_certificate
 from tests.reachability.realdns import free_port
 
 _CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "bevel-tui-tests" / "mongodb"

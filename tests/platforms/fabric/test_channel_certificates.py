@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
-from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange
-from bevel_tui.platforms.fabric.renewal.renewal_channels import build_ledger_job, changeable_channels, read_ledger
+from bevel_tui.platforms.common.certificates.enrolment_records import CertificateChange
+from bevel_tui.platforms.fabric.certificates.renewal_channels import build_ledger_job, changeable_channels, read_ledger
 
 pytestmark = pytest.mark.skipif(not shutil.which("jq"), reason="no jq; run: apt-get install jq")
 NETWORK = api.load("fabric-two-clusters")

@@ -5,8 +5,8 @@ import subprocess
 
 import pytest
 
-from bevel_tui.platforms.common.renewal.renewal_records import RenewedNode
-from bevel_tui.platforms.fabric.renewal import renewal_job
+from bevel_tui.platforms.common.certificates.enrolment_records import RenewedNode
+from bevel_tui.platforms.fabric.certificates import renewal_job
 
 CURL = """[ "$LED" != no-metrics ] || { echo '404 page not found'; exit; }
 echo '# TYPE consensus_etcdraft_is_leader gauge'

@@ -13,7 +13,7 @@ from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.organization_certificates import read_organization
 from bevel_tui.plan.observed.stored_records import find_applied_network
-from bevel_tui.platforms.common.renewal.renewal_records import read_dns_names
+from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.problem import Problem
 

@@ -14,8 +14,8 @@ from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.plan.observed.handoff_copies import find_handoff_copy
 from bevel_tui.plan.observed.mounted_objects import find_mounted, read_secret_data
 from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.certificates.enrolment_records import read_public_key
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.platforms.common.renewal.renewal_records import read_public_key
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect

@@ -1,1 +1,1 @@
-"""Data types and Jobs for certificate renewal, shared by all platforms."""
+"""What only `renew` needs from all ledgers. What a deployment needs too is in `common.certificates`."""

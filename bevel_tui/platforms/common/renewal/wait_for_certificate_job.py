@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from bevel_tui.kubernetes_objects.restricted_job import read_reports
-from bevel_tui.platforms.common.renewal.script_job import ScriptJob
+from bevel_tui.platforms.common.certificates.script_job import ScriptJob
 from bevel_tui.text.shell import read_script
 
 #: seconds to wait for the server to present the certificate

@@ -5,8 +5,8 @@ from __future__ import annotations
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.fabric.explorer.hyperledger_explorer_files import build_explorer_files
+from bevel_tui.platforms.fabric.explorer.partner_files import list_partner_folders, read_partner_files
 from bevel_tui.platforms.fabric.msp import MspPart
-from bevel_tui.platforms.fabric.partners.joining_files import list_partner_folders, read_partner_files
 from bevel_tui.platforms.fabric.queries.peer_gateway import ADMINISTRATOR, PEER_PORT, read_authority, read_signer
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.contracts import ClientIdentity

@@ -14,8 +14,8 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.kubernetes_objects.restricted_job import JobVolume, project_secret, read_reports
+from bevel_tui.platforms.common.certificates.enrolment_records import IDENTITIES_KEY, REVOCATIONS, subject_values
 from bevel_tui.platforms.common.pod_commands import PodCommand, PodOutput, PodRunner
-from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, REVOCATIONS, subject_values
 from bevel_tui.platforms.fabric.charts.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.exposure.password_names import CA_ADMIN, ca_admin_name, ca_admin_secret
 from bevel_tui.platforms.fabric.exposure.password_steps import list_identities

@@ -13,6 +13,7 @@ from bevel_tui.platforms.common.absence import make_need
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.service_names import refuse_naming_change
+from bevel_tui.platforms.fabric.certificates.users import list_users
 from bevel_tui.platforms.fabric.channel_members import (
     ManualChanges,
     UnsignedUpdate,
@@ -41,7 +42,6 @@ from bevel_tui.platforms.fabric.names import (
     read_state_database,
 )
 from bevel_tui.platforms.fabric.partners.membership_rules import list_partner_effects
-from bevel_tui.platforms.fabric.renewal.users import list_users
 from bevel_tui.platforms.fabric.rules.chaincode_change_rules import list_chaincode_effects
 from bevel_tui.platforms.fabric.rules.orderers.announcements import describe_changes
 from bevel_tui.platforms.fabric.rules.orderers.orderer_change import list_consenter_changes

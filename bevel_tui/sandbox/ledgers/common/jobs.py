@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
 
 from bevel_tui.kubernetes_objects.restricted_job import MARK
-from bevel_tui.platforms.common.renewal.certificates import certificates_in
+from bevel_tui.platforms.common.renewal.self_signed import certificates_in
 from bevel_tui.platforms.common.renewal.wait_for_certificate_job import TIMEOUT_SECONDS
 from bevel_tui.platforms.common.shared_names import COMMON_NAME
 from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certificate, make_subject

@@ -8,7 +8,7 @@ import secrets
 from dataclasses import dataclass, field
 
 from bevel_tui.kubernetes_objects.restricted_job import MARK
-from bevel_tui.platforms.common.renewal.renewal_records import parse_certificate
+from bevel_tui.platforms.common.certificates.enrolment_records import parse_certificate
 from bevel_tui.platforms.fabric.exposure.password_names import CA_ADMIN_VARIABLE, MOUNT_PATH, identity_key
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.clock import moment

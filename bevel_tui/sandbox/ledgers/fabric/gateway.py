@@ -17,7 +17,7 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from bevel_tui.platforms.common.renewal.revocation_lists import read_serials
+from bevel_tui.platforms.common.certificates.revocation_lists import read_serials
 from bevel_tui.platforms.fabric.messages import gateway_messages as messages
 from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES
 from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text

@@ -1,4 +1,4 @@
-"""Simulates the Jobs of `bevel-tui renew` (`platforms.fabric.renewal.renewal_job`).
+"""Simulates the Jobs of `bevel-tui renew` (`platforms.fabric.certificates.renewal_job`).
 
 The CA re-enrols existing keys, and nodes report their certificates and the channels in which they are consenters.
 """
@@ -14,9 +14,9 @@ from datetime import UTC, datetime
 from cryptography import x509
 
 from bevel_tui.kubernetes_objects.restricted_job import MARK
+from bevel_tui.platforms.fabric.certificates.renewal_channels import CHANGES
+from bevel_tui.platforms.fabric.certificates.renewal_job import TIMEOUT_SECONDS
 from bevel_tui.platforms.fabric.exposure.password_names import MOUNT_PATH, identity_key
-from bevel_tui.platforms.fabric.renewal.renewal_channels import CHANGES
-from bevel_tui.platforms.fabric.renewal.renewal_job import TIMEOUT_SECONDS
 from bevel_tui.sandbox.ledger_certificates import reissue_certificate
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, running_nodes
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
@@ -107,7 +107,7 @@ def _read_node_state(
 async def change_channels(context: PodContext) -> None:
     """Simulate the Job that replaces an organization's certificates in its channel configurations.
 
-    See `platforms.fabric.renewal.renewal_channels`.
+    See `platforms.fabric.certificates.renewal_channels`.
     """
     signer = context.files.get("/msp/signcerts/server.crt", b"")
     for name in context.arguments:

@@ -13,7 +13,7 @@ from bevel_tui.records.renewal import Role
 if TYPE_CHECKING:
     from cryptography.x509 import Certificate
 
-    from bevel_tui.platforms.common.renewal.script_job import ScriptJob
+    from bevel_tui.platforms.common.certificates.script_job import ScriptJob
     from bevel_tui.records.network import Network, Organization
 
 #: suffix of the Secret key that retains a replaced certificate

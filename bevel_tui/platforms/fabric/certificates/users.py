@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
-from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity
+from bevel_tui.platforms.common.certificates.enrolment_records import EnrolledIdentity
 from bevel_tui.platforms.fabric.exposure.password_names import GENERATED, identity_key
 from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.records.network import Organization

@@ -16,7 +16,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from bevel_tui.platforms.common.renewal.extend_certificate import make_stub_signing_key
+from bevel_tui.platforms.common.certificates.extend_certificate import make_stub_signing_key
 
 
 class RevocationList:

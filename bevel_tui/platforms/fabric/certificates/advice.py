@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice, SelfSignedSecret
+from bevel_tui.platforms.common.certificates.advice import RenewalAdvice
+from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret
 from bevel_tui.records.network import Network, Organization
 
 UNUSED = ()

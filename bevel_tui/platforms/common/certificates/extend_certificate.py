@@ -13,7 +13,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from bevel_tui.platforms.common.renewal.renewal_records import is_authority, is_self_signed
+from bevel_tui.platforms.common.certificates.enrolment_records import is_authority, is_self_signed
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives import hashes

@@ -10,7 +10,7 @@ import base64
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
-from bevel_tui.platforms.common.renewal.renewal_records import (
+from bevel_tui.platforms.common.certificates.enrolment_records import (
     BEFORE,
     EARLIER_SERIALS,
     USER_STATE,

@@ -40,17 +40,6 @@ class SelfSignedSecret:
         return (self.certificate, *((self.trusted,) if self.trusted else ()))
 
 
-@dataclass(frozen=True, slots=True)
-class RenewalAdvice:
-    """Advice on replacing a certificate without harming the ledger.
-
-    `is_manual` is true if `bevel-tui renew` cannot do it.
-    """
-
-    text: str
-    is_manual: bool = False
-
-
 def certificates_in(value: bytes) -> bytes:
     """Extract the PEM certificates, and any text between them, from a Secret value.
 

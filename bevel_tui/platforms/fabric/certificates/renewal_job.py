@@ -16,18 +16,18 @@ import json
 from collections.abc import Iterable, Mapping, Sequence
 
 from bevel_tui.kubernetes_objects.restricted_job import SCRATCH, JobVolume, project_secret, read_reports
-from bevel_tui.platforms.common.renewal.renewal_records import (
+from bevel_tui.platforms.common.certificates.enrolment_records import (
     Enrolment,
     RenewalResults,
     RenewedNode,
     RevocationRequest,
     parse_certificate,
 )
-from bevel_tui.platforms.common.renewal.script_job import PULL_SECONDS, ScriptJob, mount_keys
+from bevel_tui.platforms.common.certificates.script_job import PULL_SECONDS, ScriptJob, mount_keys
+from bevel_tui.platforms.fabric.certificates.users import name_user
 from bevel_tui.platforms.fabric.charts.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.images import choose_ca_image
-from bevel_tui.platforms.fabric.renewal.users import name_user
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.text.shell import read_script

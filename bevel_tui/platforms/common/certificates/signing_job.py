@@ -10,9 +10,9 @@ import binascii
 from collections.abc import Iterable, Sequence
 
 from bevel_tui.kubernetes_objects.restricted_job import read_reports
-from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
-from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
-from bevel_tui.platforms.common.renewal.script_job import ScriptJob, mount_keys
+from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate
+from bevel_tui.platforms.common.certificates.revocation_lists import RevocationList
+from bevel_tui.platforms.common.certificates.script_job import ScriptJob, mount_keys
 from bevel_tui.text.shell import read_script
 
 

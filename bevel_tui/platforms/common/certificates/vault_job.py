@@ -10,7 +10,7 @@ import base64
 from collections.abc import Iterable, Mapping, Sequence
 
 from bevel_tui.kubernetes_objects.restricted_job import JobVolume, read_reports
-from bevel_tui.platforms.common.renewal.script_job import ScriptJob, mount_keys
+from bevel_tui.platforms.common.certificates.script_job import ScriptJob, mount_keys
 from bevel_tui.records.objects import TOKEN_FOLDER, Object
 from bevel_tui.text.shell import read_script
 

@@ -11,8 +11,8 @@ import base64
 from collections.abc import Iterable
 
 from bevel_tui.kubernetes_objects.restricted_job import JobVolume, read_reports
-from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, LISTS_KEY, REVOCATIONS, CertificateChange
-from bevel_tui.platforms.common.renewal.script_job import PULL_SECONDS, ScriptJob
+from bevel_tui.platforms.common.certificates.enrolment_records import BEFORE, LISTS_KEY, REVOCATIONS, CertificateChange
+from bevel_tui.platforms.common.certificates.script_job import PULL_SECONDS, ScriptJob
 from bevel_tui.platforms.fabric import charts
 from bevel_tui.platforms.fabric.charts.chart_facts import list_admin_msp_items
 from bevel_tui.platforms.fabric.images import choose_tools_image

@@ -1,0 +1,1 @@
+"""Data types and Jobs for issuing, extending and revoking certificates, which both `deploy` and `renew` need."""
