@@ -66,7 +66,8 @@ from bevel_tui.api.previews import (
     private_charts,
     published,
 )
-from bevel_tui.api.runs import check, deploy, destroy, due_renewals, prepare, renew
+from bevel_tui.api.renewal import due_renewals, renew
+from bevel_tui.api.runs import check, deploy, destroy, prepare
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions

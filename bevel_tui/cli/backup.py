@@ -9,7 +9,7 @@ from typing import Literal
 
 import click
 
-from bevel_tui.api.backup_files import BackupOptions, create_key, read_recipients, write_backups
+from bevel_tui.backup.backup_folder import BackupOptions, create_key, read_recipients, write_backups
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm, describe_contexts
 from bevel_tui.cli.common.signals import cancel_on_signals

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import click
 
-from bevel_tui.api.backup_files import RestoreOptions, choose_kubeconfig, open_backup, restore_files
+from bevel_tui.backup.backup_folder import RestoreOptions, choose_kubeconfig, open_backup, restore_files
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm
 from bevel_tui.cli.output.text_stream import print_text

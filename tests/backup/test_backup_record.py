@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from bevel_tui import api
-from bevel_tui.api.backup_files import BackupOptions, create_key, write_backups
+from bevel_tui.backup.backup_folder import BackupOptions, create_key, write_backups
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network

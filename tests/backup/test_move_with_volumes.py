@@ -9,7 +9,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.api.backup import save_network_volumes
-from bevel_tui.api.backup_files import RestoreOptions, restore_files
+from bevel_tui.backup.backup_folder import RestoreOptions, restore_files
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.clusters.wait_until_gone import wait_for_pods

@@ -6,7 +6,7 @@ import pyrage
 
 from bevel_tui import api
 from bevel_tui.api.backup import save_network_volumes
-from bevel_tui.api.backup_files import RestoreOptions, restore_files
+from bevel_tui.backup.backup_folder import RestoreOptions, restore_files
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers

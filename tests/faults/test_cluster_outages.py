@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
-from bevel_tui.api.backup_files import RestoreOptions, restore_files
+from bevel_tui.backup.backup_folder import RestoreOptions, restore_files
 from bevel_tui.clusters.state.find_networks import find_networks
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.wizard.answers import Draft

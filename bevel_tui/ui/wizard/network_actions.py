@@ -14,9 +14,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
 from bevel_tui import api
-from bevel_tui.api import backup_files
 from bevel_tui.api.inventory import read_deployed
 from bevel_tui.api.previews import preview_removal
+from bevel_tui.backup import backup_folder
 from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import SWITCH
 from bevel_tui.platforms.registry import platform
@@ -234,7 +234,7 @@ class NetworkActions:
         def find_input_error(answers: list[str]) -> str | None:
             try:
                 if answers[1]:
-                    backup_files.read_recipients([answers[1]])
+                    backup_folder.read_recipients([answers[1]])
             except BevelError as error:
                 return error.message
             return None if answers[0] else "Enter the path to a folder."
@@ -260,12 +260,12 @@ class NetworkActions:
 
     def _start_backup(self, folder: Path, key: str, volumes: Literal["none", "copy", "snapshot"]) -> None:
         async def work(task: TaskScreen) -> str:
-            options = backup_files.BackupOptions(
+            options = backup_folder.BackupOptions(
                 recipients=keys, folder=folder, volumes=volumes, kubeconfig=self._setup.kubeconfig
             )
             if key_file is not None:
                 task.tell(f"Created private key {key_file}")
-            recorded = await backup_files.write_backups(
+            recorded = await backup_folder.write_backups(
                 self._network, options, task.cancel, tell=task.tell, warn=task.warn
             )
             if self._on_backup is not None:
@@ -274,8 +274,8 @@ class NetworkActions:
             return f"The backup is in {folder}.{key_note}"
 
         with show_errors(self._app):
-            key_file, recipient = (None, key) if key else backup_files.create_key(Path(f"{self._name}-key.txt"))
-            keys = backup_files.read_recipients([recipient])
+            key_file, recipient = (None, key) if key else backup_folder.create_key(Path(f"{self._name}-key.txt"))
+            keys = backup_folder.read_recipients([recipient])
             command = self._build_command("backup", "--to", recipient, "--folder", str(folder), "--volumes", volumes)
             self._open_task("Backup", command, work)
 
@@ -431,7 +431,7 @@ def restore_backup(app: App[int], setup: Setup, network: str = "") -> None:
         file, key_file, passphrase = answers
         try:
             key_files = [read_typed_path(key_file)]
-            opened.append(backup_files.open_backup(read_typed_path(file), key_files, lambda _: passphrase))
+            opened.append(backup_folder.open_backup(read_typed_path(file), key_files, lambda _: passphrase))
         except BevelError as error:
             return error.message
         return None
@@ -459,14 +459,14 @@ def _confirm_restore(
 ) -> None:
     def restore(answers: list[str]) -> None:
         context = answers[0]
-        kubeconfig_file = backup_files.choose_kubeconfig(backup, context, setup.kubeconfig)
-        options = backup_files.RestoreOptions(
+        kubeconfig_file = backup_folder.choose_kubeconfig(backup, context, setup.kubeconfig)
+        options = backup_folder.RestoreOptions(
             context=context, folder=file.parent, identities=identities, kubeconfig=kubeconfig_file
         )
-        network = backup_files.find_backed_up_network(backup)
+        network = backup_folder.find_backed_up_network(backup)
 
         async def work(task: TaskScreen) -> str:
-            await backup_files.restore_files(backup, options, tell=task.tell, warn=task.warn)
+            await backup_folder.restore_files(backup, options, tell=task.tell, warn=task.warn)
             if network:
                 return f"Restored {backup.organization}. To start its nodes, press Esc and deploy the network."
             return f"Restored {backup.organization}. To start its nodes, deploy the network."

@@ -7,8 +7,8 @@ import pyrage
 import pytest
 
 from bevel_tui import api
-from bevel_tui.api.backup_files import BackupOptions, write_backups
 from bevel_tui.backup import save_volumes
+from bevel_tui.backup.backup_folder import BackupOptions, write_backups
 from bevel_tui.clusters.nodes import node_stops
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation

@@ -1,4 +1,4 @@
-"""Write a complete backup to a folder, or restore one, by combining the steps in `api.backup`.
+"""Write a complete backup to a folder, or restore one, by combining the steps of this package.
 
 The CLI and the TUI share these functions. The `tell` callback receives a sentence for each result, and `warn` receives
 progress messages and warnings about what the backup does not contain.
@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
-from bevel_tui.api import backup as steps
 from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text.enumerations import join_names
@@ -31,7 +30,7 @@ class BackupOptions:
     """Options for `write_backups`.
 
     `recipients` are the public keys to encrypt for, and `releases` selects the nodes whose volumes are saved. See
-    `take_backup` for `vault` and `retired_contexts`.
+    `api.take_backup` for `vault` and `retired_contexts`.
     """
 
     recipients: Sequence[str]
@@ -81,23 +80,20 @@ async def write_backups(
     Raises BevelError on failure. If the failure is limited to an organization, a volume or a key, everything else is
     written first.
     """
+    from bevel_tui.backup.save_volumes import save
+    from bevel_tui.backup.take_backups import take_backups
+
     failures: list[BevelError] = []
 
     def record_failure(_organization: str, error: BevelError) -> None:
         failures.append(error)
 
-    taking = steps.take_backup(
-        network,
-        kubeconfig=options.kubeconfig,
-        vault=options.vault,
-        on_failure=record_failure,
-        retired_contexts=options.retired_contexts,
-    )
+    taking = take_backups(network, options.kubeconfig, options.vault, record_failure, options.retired_contexts)
     backups = await cancel.unless_stopped(taking)
     if backups is None:
         raise BevelError(Code.INTERRUPTED, "Stopped. Nothing was saved.", remedy="")
     if options.volumes != "none":
-        saving = steps.save_network_volumes(
+        saving = save(
             network,
             backups,
             options.recipients,
@@ -168,10 +164,11 @@ def _combine_failures(first: BevelError, *others: BevelError) -> BevelError:
 def _write_backup(backup: Backup, options: BackupOptions, tell: Tell) -> None:
     from rich.filesize import decimal
 
-    from bevel_tui.backup.backup_file import file_stem, write_new_file
+    from bevel_tui.backup.backup_file import file_stem, seal, write_new_file
+    from bevel_tui.backup.save_volumes import publish
 
-    steps.publish_volumes(backup, options.folder)
-    path = write_new_file(options.folder / f"{file_stem(backup)}.age", steps.seal_backup(backup, options.recipients))
+    publish(options.folder, backup.volumes)
+    path = write_new_file(options.folder / f"{file_stem(backup)}.age", seal(backup, options.recipients))
     tell(f"{path}: {len(backup.objects)} objects from {backup.organization}")
     for volume in backup.volumes:
         location = f"snapshot {volume.snapshot['handle']}" if volume.snapshot else str(options.folder / volume.file)
@@ -221,19 +218,19 @@ def open_backup(
     """
     from functools import partial
 
-    from bevel_tui.backup.backup_file import read_file
+    from bevel_tui.backup.backup_file import read_file, unseal
     from bevel_tui.backup.key_files import unlock_key_file
 
     identities = [unlock_key_file(read_file(key), partial(ask_passphrase, key)) for key in key_files]
-    return steps.unseal_backup(read_file(file), identities), identities
+    return unseal(read_file(file), identities), identities
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RestoreOptions:
     """Options for `restore_files`.
 
-    `folder` contains the volume files, and `identities` are the keys that decrypt them. See `restore_backup` and
-    `restore_volumes` for the other fields.
+    `folder` contains the volume files, and `identities` are the keys that decrypt them. See `api.restore_backup` and
+    `api.restore_volumes` for the other fields.
     """
 
     context: str
@@ -251,6 +248,7 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
     Deploy the network afterwards. Raises BevelError.
     """
     from bevel_tui.backup import check_archives, restore_volumes
+    from bevel_tui.backup.restore import restore
 
     context = options.context
     folder = options.folder
@@ -260,9 +258,7 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
     if backup.volumes:  # check first, or a deployment could use restored keys with empty volumes
         await restore_volumes.check_cluster(backup, context, kubeconfig, storage_class, allowed)
     damaged = await check_archives.find_damaged_archives(backup, folder, options.identities, warn)
-    created = await steps.restore_backup(
-        backup, context, kubeconfig=kubeconfig, vault=options.vault, allow_destructive=allowed, warn=warn
-    )
+    created = await restore(backup, context, kubeconfig, options.vault, allowed, warn)
     tell(f"{created} of {len(backup.objects) + len(backup.vault)} objects were created; the others already exist.")
     _warn_about_gaps(backup, warn)
     if backup.volumes:
