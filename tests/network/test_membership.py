@@ -11,7 +11,7 @@ from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.plan.network_facts import list_voters
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
-from bevel_tui.platforms.indy.explorer.ledger_transactions import list_validators
+from bevel_tui.platforms.indy.member_reader import list_validators
 from tests.network.documents import BESU, CORDA, ENTERPRISE, FABRIC, INDY, QUORUM, SUBSTRATE, change, network
 
 CODES = {"quorum-lost", "too-few-consenters", "too-few-voters", "member-stays-listed", "listed-keys-deleted"}

@@ -56,7 +56,7 @@ PLATFORM = Platform(
         "names": "bevel_tui.platforms.indy.names",
         "adoption": "bevel_tui.platforms.indy.interop.adoption",
         "rules": "bevel_tui.platforms.indy.rules",
-        "member_reader": "bevel_tui.platforms.indy.explorer.ledger_reader",
+        "member_reader": "bevel_tui.platforms.indy.member_reader",
         "members": "bevel_tui.platforms.indy.members",
         "change_rules": "bevel_tui.platforms.indy.change_rules",
         "connection": "bevel_tui.platforms.indy.explorer.connection",

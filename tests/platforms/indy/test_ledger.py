@@ -6,7 +6,8 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.platforms.indy.explorer.ledger_transactions import read_entry, read_size
+from bevel_tui.platforms.indy.explorer.ledger_transactions import read_entry
+from bevel_tui.platforms.indy.pool_queries import read_size
 
 
 def answer(kind: str, data: dict[str, Any], **about: Any) -> dict[str, Any]:

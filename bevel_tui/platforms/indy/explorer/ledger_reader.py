@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 import json
-from collections.abc import AsyncGenerator, Mapping, Sequence
+from collections.abc import AsyncGenerator, Sequence
 from contextlib import aclosing
-from dataclasses import dataclass, field
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, NodeAccess, PodUnavailable
-from bevel_tui.platforms.indy.checks import public_key
-from bevel_tui.platforms.indy.explorer.ledger_transactions import list_validators, read_entry, read_size
-from bevel_tui.platforms.indy.members import STEWARDS
+from bevel_tui.platforms.indy.explorer.ledger_transactions import read_entry
 from bevel_tui.platforms.indy.names import CLIENTS, LEDGERS
-from bevel_tui.platforms.indy.probes import request_transaction
+from bevel_tui.platforms.indy.pool_queries import Pool, query_node, read_size
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
@@ -23,39 +20,6 @@ _POLL_SECONDS = 1.0
 _SIZE_POLL_SECONDS = 5
 #: how many of each ledger's latest transactions to search for an ID
 _SEARCH_DEPTH = 100
-
-
-@dataclass(slots=True)
-class _Pool:
-    """The pool's nodes, ordered so that the one that responded most recently is queried first."""
-
-    access: LedgerAccess
-    nodes: list[NodeAccess]
-    organizations: Mapping[str, str]
-    #: how many transactions have been read
-    entries: int = 0
-    problems: dict[str, str] = field(default_factory=dict)
-
-    async def get_transaction(self, ledger: str, number: int) -> dict[str, object]:
-        """Send GET_TXN to each node in turn and return the first response. Raise PodUnavailable if none responds."""
-        for node in tuple(self.nodes):
-            try:
-                response = await _query_node(node, ledger, number)
-            except ProbeError as error:
-                self.problems[node.endpoint.release] = error.words
-                continue
-            self.nodes = [node, *(other for other in self.nodes if other is not node)]
-            return response
-        reasons = "; ".join(f"{node}: {problem}" for node, problem in self.problems.items())
-        raise PodUnavailable(f"no node in the pool is responding ({reasons or 'no nodes are known'})")
-
-
-async def _query_node(node: NodeAccess, ledger: str, number: int) -> dict[str, object]:
-    """Send GET_TXN to one node and return its response. Raise ProbeError if that fails."""
-    key = None if node.trust is None else public_key(node.trust.pem, node.endpoint.release)
-    if node.target is None or key is None:
-        raise ProbeError("answer", "its address or its public key cannot be read")
-    return await request_transaction(node.target, key, ledger, number, {})
 
 
 async def follow(
@@ -69,7 +33,7 @@ async def follow(
     if not ledgers:
         raise PodUnavailable(f"Indy has no ledger named {query.channel}; its ledgers are {', '.join(LEDGERS)}")
     nodes = await access.nodes(CLIENTS)
-    pool = _Pool(access, list(nodes), _find_stewards(nodes))
+    pool = Pool(access, list(nodes), _find_stewards(nodes))
     streams: list[AsyncGenerator[NodeHeight | LedgerBlock]] = [_follow_node(pool, n, ledgers, query) for n in nodes]
     streams += [_follow_ledger(pool, ledger, query) for ledger in ledgers]
     async with aclosing(join_streams(streams)) as items:
@@ -78,7 +42,7 @@ async def follow(
 
 
 async def _follow_node(
-    pool: _Pool, node: NodeAccess, ledgers: Sequence[str], query: LedgerQuery
+    pool: Pool, node: NodeAccess, ledgers: Sequence[str], query: LedgerQuery
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     """Yield the size of each of a node's ledgers whenever it changes."""
     reported: dict[str, NodeHeight] = {}
@@ -89,7 +53,7 @@ async def _follow_node(
             size = None
             if not problem:  # query an unresponsive node only once per round
                 try:
-                    size = read_size(await _query_node(node, ledger, 1))
+                    size = read_size(await query_node(node, ledger, 1))
                 except ProbeError as error:
                     problem = error.words
             height = NodeHeight(
@@ -111,7 +75,7 @@ async def _follow_node(
                 break
 
 
-async def _follow_ledger(pool: _Pool, ledger: str, query: LedgerQuery) -> AsyncGenerator[NodeHeight | LedgerBlock]:
+async def _follow_ledger(pool: Pool, ledger: str, query: LedgerQuery) -> AsyncGenerator[NodeHeight | LedgerBlock]:
     newest = read_size(await pool.get_transaction(ledger, 1))
     number = max(1, newest - query.blocks + 1)
     if query.since is not None:
@@ -131,7 +95,7 @@ async def _follow_ledger(pool: _Pool, ledger: str, query: LedgerQuery) -> AsyncG
         number += 1
 
 
-async def _find_first(pool: _Pool, ledger: str, newest: int, since: float) -> int:
+async def _find_first(pool: Pool, ledger: str, newest: int, since: float) -> int:
     """Return the number of the first transaction at or after `since`. Genesis transactions have no timestamp."""
     earlier = 0
     later = newest + 1
@@ -154,7 +118,7 @@ async def read(
     transactions.
     """
     nodes = await access.nodes(CLIENTS)
-    pool = _Pool(access, list(nodes), _find_stewards(nodes))
+    pool = Pool(access, list(nodes), _find_stewards(nodes))
     ledgers = [ledger for ledger in LEDGERS if channel in {"", ledger}]
     if name.isdecimal():
         if not ledgers:
@@ -167,14 +131,6 @@ async def read(
             if entry is not None and entry.transactions[0].id == name:
                 return entry.transactions[0]
     return None
-
-
-async def read_members(network: Network, access: LedgerAccess) -> dict[str, dict[str, str]]:
-    """Return the pool's active steward nodes according to the pool ledger. See `MemberReader.read_members`."""
-    pool = _Pool(access, list(await access.nodes(CLIENTS)), {})
-    responses = [await pool.get_transaction("pool", 1)]
-    responses += [await pool.get_transaction("pool", number) for number in range(2, read_size(responses[0]) + 1)]
-    return {STEWARDS: list_validators(responses)}
 
 
 def _find_stewards(nodes: Sequence[NodeAccess]) -> dict[str, str]:

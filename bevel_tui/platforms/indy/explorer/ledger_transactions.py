@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
 from bevel_tui.records.objects import JsonView
@@ -40,11 +40,6 @@ _ROLES = {"0": "TRUSTEE", "2": "STEWARD", "101": "ENDORSER", "201": "NETWORK_MON
 _MAX_VALUE_LENGTH = 300
 
 
-def read_size(answer: Mapping[str, object]) -> int:
-    """Return a ledger's size from any GET_TXN response, or 0 if the ledger is empty and the response has no data."""
-    return JsonView(answer).number("data", "ledgerSize")
-
-
 def read_entry(ledger: str, answer: Mapping[str, object], organizations: Mapping[str, str]) -> LedgerBlock | None:
     """Parse a transaction as a block of its own, or return None if the ledger does not have it yet.
 
@@ -75,22 +70,6 @@ def read_entry(ledger: str, answer: Mapping[str, object], organizations: Mapping
         organization=entry.organization,
         transactions=(entry,),
     )
-
-
-def list_validators(answers: Iterable[Mapping[str, object]]) -> dict[str, str]:
-    """Return the aliases of the pool's active validators, keyed by node key.
-
-    `answers` must contain all transactions of the pool ledger, in order. Each transaction only updates the fields it
-    contains, and one with empty `services` demotes its node.
-    """
-    nodes: dict[str, dict[str, object]] = {}
-    for answer in answers:
-        transaction = JsonView(answer).part("data", "txn")
-        if _TYPES.get(str(transaction.get("type"))) == "NODE":
-            nodes.setdefault(str(transaction["data"]["dest"]), {}).update(transaction.part("data", "data"))
-    return {
-        key: str(node.get("alias")) for key, node in nodes.items() if "VALIDATOR" in JsonView(node).texts("services")
-    }
 
 
 def _find_subject(content: JsonView) -> str:
