@@ -14,9 +14,9 @@ from bevel_tui.platforms.ethereum.explorer.abi import (
     format_call,
     format_signature,
     format_value,
+    parse_hex,
 )
 from bevel_tui.platforms.ethereum.explorer.contract_records import ContractRecord, read_records
-from bevel_tui.platforms.ethereum.rpc_batches import parse_hex
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network
 
