@@ -1,4 +1,4 @@
-"""What all tests share: no test may see the user's own clusters, caches or state, write a kubeconfig, or leave this machine."""
+"""Fixtures that isolate every test from the user's clusters, caches, state and kubeconfig, and from the network."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ os.environ.update(guard_environment(os.environ.get("PYTHONPATH")))
 
 
 def pytest_collection_finish() -> None:
-    """What is imported by now stays: the garbage collector need not look at it again and again."""
+    """Freeze the imported modules, so that the garbage collector does not scan them repeatedly."""
     gc.collect()
     gc.freeze()
     gc.set_threshold(50_000, 20, 20)
@@ -45,7 +45,7 @@ def pytest_collection_finish() -> None:
 
 @pytest.fixture(autouse=True, scope="session")
 def _own_cache(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """Fixtures that outlive a test do not see the user's cache: with Bevel's charts in it, they would deploy those."""
+    """Hide the user's cache from fixtures that outlive a test, which would otherwise deploy the charts in it."""
     with pytest.MonkeyPatch.context() as monkeypatch:
         monkeypatch.setenv("BEVEL_TUI_TEST_CACHE", os.environ.get("XDG_CACHE_HOME", str(Path.home() / ".cache")))
         monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path_factory.mktemp("cache")))
@@ -66,7 +66,7 @@ def _start_helm_without_fork() -> Iterator[None]:
 
 @pytest.fixture(autouse=True)
 def _own_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Every test gets its own HOME and XDG directories and no KUBECONFIG (the tools' cache stays: it is read only)."""
+    """Give each test its own HOME and XDG directories, and no KUBECONFIG. The read-only tool cache stays shared."""
     home = tmp_path / "home"
     home.mkdir()
     for name, value in {
@@ -83,7 +83,7 @@ def _own_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture(autouse=True)
 def _kubeconfig_is_only_read(_own_home: None) -> Iterator[None]:
-    """Whatever a test does: kubeconfig files stay as they are, and nothing appears beside them."""
+    """Fail a test during which a kubeconfig changes, or a file appears beside one."""
     with guarded():
         yield
     assert not (Path.home() / ".kube" / "cache").exists(), "Helm's discovery cache belongs elsewhere"
@@ -99,11 +99,11 @@ def _stays_on_this_machine() -> Iterator[None]:
 
 @pytest.fixture
 def kubectl_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """What a person's own kubectl and helm remember of servers is theirs, and lies apart from what is ours."""
+    """Keep the discovery cache of kubectl and helm apart from bevel-tui's own files."""
     monkeypatch.setenv("KUBECACHEDIR", str(tmp_path / "kube-cache"))
 
 
 @pytest.fixture
 def story() -> Story:
-    """Runs as they could have been, for whatever shows one."""
+    """The events of sample deployments, for tests of views."""
     return Story()

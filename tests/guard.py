@@ -1,8 +1,8 @@
-"""kubeconfig files are read, never written: watched in every test, in this process and of those that it starts.
+"""Checks in every test that neither bevel-tui nor its subprocesses write to a kubeconfig.
 
-Every file that looks like one is remembered when it is first read here, or named to a process that is started
-(``--kubeconfig``, ``KUBECONFIG``): its bytes, its time, what lies beside it. At the end of the test all of that must be
-as it was. What a test writes itself is not held against it; what the product writes is, at once.
+A kubeconfig is recorded when this process first reads it, or passes it to a subprocess with ``--kubeconfig`` or
+``KUBECONFIG``. Its content, its modification time and the files beside it must be unchanged when the test ends. The
+test itself may write to it, but a write by the product fails immediately.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ State = tuple[bytes, int, frozenset[str]]
 
 
 class Guard:
-    """What is known of kubeconfig files in the test that runs now."""
+    """The recorded state of the kubeconfig files in the current test."""
 
     def __init__(self) -> None:
         self.known: dict[str, State] = {}
@@ -40,7 +40,7 @@ class Guard:
         self.known, self.broken, self.active = {}, [], True
 
     def end(self) -> list[str]:
-        """What has happened to them, in words."""
+        """Describe how the files have changed."""
         self.active = False
         found = list(self.broken)
         for path, (content, stamp, beside) in self.known.items():
@@ -123,7 +123,7 @@ def _state(path: str) -> State | None:
 
 
 def _named(arguments: Iterable[Any], environ: Any) -> Iterator[str]:
-    """The kubeconfig files that a process is told of."""
+    """The kubeconfig files that are passed to a subprocess."""
     words = (
         [os.fsdecode(a) for a in arguments if isinstance(a, str | bytes | os.PathLike)]
         if not isinstance(arguments, str)
@@ -143,7 +143,7 @@ def _named(arguments: Iterable[Any], environ: Any) -> Iterator[str]:
 
 
 def _writer(frame: FrameType | None) -> str | None:
-    """The module of the product that does it; None when it is a test."""
+    """The product module that is writing, or None if a test is."""
     while frame is not None:
         file = frame.f_code.co_filename
         if file.startswith(_PRODUCT):
@@ -168,7 +168,7 @@ sys.addaudithook(_handle_audit_event)
 
 @contextlib.contextmanager
 def guarded() -> Iterator[None]:
-    """For the time of one test. Raises AssertionError."""
+    """Guard the kubeconfig files during one test. Raises AssertionError if one has changed."""
     GUARD.begin()
     yield
     assert GUARD.end() == [], "kubeconfig files are read, never written"

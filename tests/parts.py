@@ -1,4 +1,4 @@
-"""A part of a plan, for tests that need no more of a network than what one of its steps stands on."""
+"""Trims a plan, for tests that only need some steps and their dependencies."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from bevel_tui.plan.graph import Plan
 
 
 def up_to(plan: Plan, *ids: str) -> Plan:
-    """The plan with these steps and all that they need, directly or not."""
+    """Return the plan with only these steps and their direct and indirect dependencies."""
     steps = {step.id: step for step in plan.steps}
     wanted: set[str] = set()
     queue = list(ids)

@@ -1,4 +1,4 @@
-"""A run as it could have been, event by event, for every view to show."""
+"""Hand-written event streams of sample deployments, for tests of views."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ IMAGE = Finding(
 
 
 def healthy_start() -> list[AnyEvent]:
-    """Up to the DNS gate: the east waits for its records."""
+    """The events up to the DNS gate, where east waits for its records."""
     east, ns = "east", "supplychain-bes"
     return [
         RunStarted(
@@ -197,7 +197,7 @@ def failing() -> list[AnyEvent]:
 
 
 def failed() -> list[AnyEvent]:
-    """... and that ends the run."""
+    """The events of a run that fails because an image cannot be pulled."""
     ns = "supplychain-bes"
     return [
         *failing(),
@@ -275,7 +275,7 @@ ENDPOINTS = (
 
 
 def done() -> list[AnyEvent]:
-    """Everything stands."""
+    """The events of a successful run."""
     events = healthy_start()
     time = T0 + 20
     for step in planned():
@@ -304,7 +304,7 @@ def done() -> list[AnyEvent]:
 
 
 class Story:
-    """The runs above, numbered."""
+    """Provides the sample runs as attributes, with sequence numbers and a run ID."""
 
     t0 = T0
     checks = CHECKS

@@ -1,14 +1,13 @@
-"""A clock that only waiting moves: a minute of a simulated cluster takes as long as what happens in it.
+"""An event loop with a virtual clock, in which waiting takes no real time.
 
-Everything runs in one event loop and one process, servers and clients too. Whenever nothing is ready and no thread is
-at work, the clock goes on by a small step instead of being waited for. `time.time`, `time.monotonic` and
-`time.perf_counter` follow it, so that what objects say of their age is measured by it too. How busy the machine is makes
-no difference to it.
+Servers and clients run in one event loop and one process. Whenever no task is ready and no thread is busy, the clock
+advances by a small step. `time.time`, `time.monotonic` and `time.perf_counter` follow it, so it also determines the
+ages of objects. The load on the machine does not affect it.
 
-Child processes (Helm, kubectl) have the machine's clock. While one runs, the virtual clock goes on only when all of
-them sleep, and at most `_CHILD_SPEED` times as quickly as the machine's. ZeroMQ sends in a thread of its own: while a
-client waits for its answer, the clock goes at most `_ZMQ_SPEED` times as quickly. Both count polls instead of
-measuring the machine's time, which would include the time that this process spends waiting for a core.
+Child processes (Helm, kubectl) use the real clock. While one runs, the virtual clock only advances when all of them
+sleep, and at most `_CHILD_SPEED` times as fast as the real one. ZeroMQ sends from its own thread, so while a client
+waits for a response, the limit is `_ZMQ_SPEED`. Both limits count polls instead of measuring real time, which would
+include the time that this process spends waiting for a core.
 """
 
 from __future__ import annotations
@@ -50,7 +49,7 @@ _time, _monotonic = time.time, time.monotonic
 
 
 class _Selector(selectors.DefaultSelector):
-    """Waits for files without waiting for time."""
+    """A selector that advances the virtual clock instead of sleeping."""
 
     loop: VirtualLoop
     step = _STEP
@@ -86,7 +85,7 @@ class _Selector(selectors.DefaultSelector):
 
 
 class VirtualLoop(asyncio.SelectorEventLoop):
-    """`passed` are the seconds that went by."""
+    """An event loop with a virtual clock. `passed` is the elapsed virtual time in seconds."""
 
     def __init__(self) -> None:
         self.passed = 0.0
@@ -106,7 +105,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
         return self._began[1] + self.passed
 
     def now(self) -> float:
-        """What `time.time` is."""
+        """Return the virtual value of `time.time`."""
         return self._began[0] + self.passed
 
     def run_in_executor(self, executor: Any, func: Any, *args: Any) -> Any:
@@ -212,14 +211,14 @@ class _CountedContext(zmq.asyncio.Context):
 
 
 def play(what: Coroutine[Any, Any, T]) -> T:
-    """Run a coroutine to its end on a clock of its own."""
+    """Run a coroutine to completion in virtual time, and return its result."""
     with virtual_time() as runner:
         return runner.run(what)
 
 
 @contextlib.contextmanager
 def virtual_time() -> Iterator[asyncio.Runner]:
-    """A runner on a clock of its own. The clock and all tasks stand still between two runs."""
+    """Yield a runner with a virtual clock. The clock and all tasks are paused between its runs."""
     loop = VirtualLoop()
     before: Mapping[str, Any] = {name: getattr(time, name) for name in ("time", "monotonic", "perf_counter")}
     context, zmq.asyncio.Context = zmq.asyncio.Context, _CountedContext

@@ -1,4 +1,4 @@
-"""An HTTP server on loopback for tests of whoever fetches something."""
+"""An HTTP server on loopback, for tests of downloads."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ Answer = tuple[int, dict[str, str], bytes]
 
 
 class Web:
-    """Answers by path; it keeps what it was asked. After so many `answers` it hangs up on whoever asks (None: never)."""
+    """Responds by path, and records the requests. After `answers` responses, if set, it drops every connection."""
 
     def __init__(self) -> None:
         self.pages: dict[str, bytes | Callable[[dict[str, str]], Answer]] = {}
@@ -46,10 +46,10 @@ class Web:
         return f"127.0.0.1:{self.server.server_port}"
 
     def paths(self) -> list[str]:
-        """What was asked for, without queries."""
+        """The requested paths, without query strings."""
         return [urlsplit(path).path for path, _ in self.asked]
 
     def close(self) -> None:
-        """Nobody listens any more."""
+        """Stop the server."""
         self.server.shutdown()
         self.server.server_close()

@@ -1,4 +1,4 @@
-"""A manifest in few words: the parts that the charts-contract lists, and what a pod needs before it can start."""
+"""Summarizes a manifest: the parts that the chart contract lists, and what a pod needs before it can start."""
 
 from __future__ import annotations
 

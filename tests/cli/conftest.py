@@ -1,4 +1,4 @@
-"""The program as its users start it: a process with its own home, its output and its exit code."""
+"""A fixture that runs bevel-tui as a subprocess with its own home directory."""
 
 from __future__ import annotations
 

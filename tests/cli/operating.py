@@ -1,4 +1,4 @@
-"""Somebody with a preset that changes, and a look at everything that a change of it did not concern."""
+"""Edits and deploys a preset through the CLI, and checks which objects have changed."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ async def _versions(kubeconfig: str) -> Versions:
 
 
 class Operator:
-    """Somebody with a preset and a terminal."""
+    """Runs commands on one preset file."""
 
     def __init__(self, bevel: Run, kubeconfig: str, folder: Path, document: Mapping[str, Any]) -> None:
         self.bevel = bevel
@@ -74,7 +74,7 @@ class Operator:
         return [json.loads(line) for line in result.stdout.splitlines()]
 
     def refused(self, *words: str) -> None:
-        """Refused with exit code 2, by the plan and by the run, and nothing is changed."""
+        """Assert that both the plan and the deployment exit with code 2, and change nothing."""
         before = versions(self.kubeconfig)
         for command in (("--yes",), ("plan", "--diff")):
             result = self(*command)
@@ -137,7 +137,7 @@ async def find_door(kubeconfig: str, port: int) -> str:
 
 
 async def _rpc(kubeconfig: str, release: str, method: str) -> Any:
-    """What a node of the founder says on its port for administration. A temporary route stands for a port-forward."""
+    """Call the administration API of one of the founder's nodes. A temporary route replaces a port-forward."""
     import aiohttp
 
     target, host = await find_door(kubeconfig, 80), "administration.east.example.test"
@@ -161,5 +161,5 @@ async def _rpc(kubeconfig: str, release: str, method: str) -> Any:
 
 
 def validators(kubeconfig: str, node: str = "validator-1", method: str = "qbft_getValidatorsByBlockNumber") -> int:
-    """How many validators a node of the founder says there are."""
+    """The number of validators, according to one of the founder's nodes."""
     return len(asyncio.run(_rpc(kubeconfig, node, method)))

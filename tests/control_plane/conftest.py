@@ -93,7 +93,7 @@ def shared_plane(
 
 @pytest.fixture(scope="module")
 def play() -> Iterator[Play]:
-    """``play(planes, domains=..., speed=..., vault=...)``: somebody plays their nodes and pods, ended with the module."""
+    """``play(planes, domains=..., speed=..., vault=...)`` simulates their nodes and pods until the module ends."""
     running: list[Player] = []
     numbers = itertools.count()
 
@@ -150,7 +150,7 @@ _numbers = itertools.count()
 
 @pytest.fixture
 async def ask(server: Server) -> AsyncIterator[Asker]:
-    """Asks a server and writes the answers down; they are compared when the test's function has returned."""
+    """Sends requests and records the responses, which are compared with the recording after the test returns."""
     async with contract.session(server) as session:
         asker = Asker(server, session, f"t{os.getpid()}-{next(_numbers)}")
         await asker.raw("POST", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", planes.READERS)

@@ -48,7 +48,7 @@ class Server:
 
 
 class Asker:
-    """Makes requests, and keeps the transcript. ``{ns}`` in paths and bodies is the test's own namespace."""
+    """Sends requests, and records them with their responses. ``{ns}`` in paths and bodies is the test's namespace."""
 
     def __init__(self, server: Server, session: aiohttp.ClientSession, namespace: str) -> None:
         self.server = server
@@ -61,7 +61,7 @@ class Asker:
         self, method: str, path: str, body: Any = None, *, patch: str | None = None, user: str = "admin",
         headers: Mapping[str, str] | None = None, **query: str,
     ) -> tuple[int, Any]:  # fmt: skip
-        """One request, not written down: ``(status, document)``."""
+        """Send a request without recording it, and return ``(status, document)``."""
         data = None
         sent = {"Authorization": f"Bearer {self.server.tokens.get(user, user)}", "User-Agent": "contract/1"}
         if body is not None:
@@ -95,7 +95,7 @@ class Asker:
         return document
 
     def note(self, what: str, answer: Any, *, fields: bool = False) -> None:
-        """Write something down."""
+        """Add an entry to the transcript."""
         plain = self._plain(answer, fields=fields)
         self.transcript.append({"what": self._text(what), **(plain if isinstance(plain, dict) else {"answer": plain})})
 
@@ -123,11 +123,11 @@ class Asker:
             raise AssertionError(f"{path} stays as it is: {status} {document}") from None
 
     async def gone(self, path: str) -> None:
-        """Return when it is not there any more."""
+        """Wait until an object no longer exists."""
         await self.until(path, lambda status, _: status == 404)
 
     def hide(self, value: str, name: str) -> None:
-        """Show a value that differs from run to run under a name."""
+        """Replace a value that differs between runs with a name in the transcript."""
         self._names[value] = f"<{name}>"
 
     # ------------------------------------------------------------ what differs from run to run

@@ -1,4 +1,4 @@
-"""Somebody who installs networks with helm and kubectl on real control planes."""
+"""A user who installs networks with helm and kubectl on real control planes."""
 
 from __future__ import annotations
 
@@ -79,8 +79,10 @@ def _filled(values: Any, known: Mapping[str, str]) -> Any:
 
 @asynccontextmanager
 async def customer(folder: Path, planes: Sequence[Plane]) -> AsyncIterator[Customer]:
-    """Somebody with a kubeconfig for these clusters, whose networks are gone in the end: those of the READMEs use the same
-    ports of the gateway, and the same cluster-wide names of StorageClasses."""
+    """Yield a user with a kubeconfig for these clusters, and delete the user's networks afterwards.
+
+    The READMEs' networks cannot coexist, because they use the same gateway ports and StorageClass names.
+    """
     kubeconfig = write_kubeconfig(folder / "kubeconfig", planes)
     clients = {plane.name: await KubeClient.connect(plane.name, str(kubeconfig)) for plane in planes}
     box: Any = SimpleNamespace(clients=clients, kubeconfig=kubeconfig)

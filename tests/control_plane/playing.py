@@ -1,8 +1,10 @@
-"""``python tests/control_plane/playing.py KUBECONFIG CONTEXT... --speed N``: plays nodes, pods, gateways and DNS of clusters.
+"""Simulates the nodes, pods, gateways and DNS of real control planes.
 
-A process of its own, so that what runs in the clusters is as foreign to the code under test as anybody's containers,
-and so that tests can kill one without the other. It is the sandbox's conductor over real API servers: their own
-controllers and scheduler do the rest. Prints one line when everything is in place; ends when stdin is closed.
+Usage: ``python tests/control_plane/playing.py KUBECONFIG CONTEXT... --speed N``
+
+The sandbox's simulation runs against the real API servers, whose controllers and scheduler do the rest. It has its own
+process, so it shares nothing with the code under test, and tests can kill either one. It prints one line when it is
+ready, and exits when stdin is closed.
 
 After SIGUSR1, pods of a release named validator-1 wait for their image until SIGUSR2.
 """
@@ -34,7 +36,7 @@ ROOT = Path(__file__).parents[2]
 async def play(
     kubeconfig: Path, contexts: Sequence[str], domains: Sequence[str], speed: float, *, vault: int | None
 ) -> None:
-    """Play these contexts until stdin ends. With `vault`, pods use the real one at that port."""
+    """Simulate these contexts until stdin is closed. With `vault`, pods use the real Vault at that port."""
     loop = asyncio.get_running_loop()
     end = asyncio.Event()
 
@@ -65,7 +67,7 @@ async def play(
 
 
 class Player:
-    """The child process: it ends with its stdin, however this process ends. `log` holds what the simulator complained about."""
+    """The simulator's process, which exits when its stdin is closed. `log` contains its errors."""
 
     def __init__(
         self,

@@ -10,7 +10,7 @@ from typing import Any
 
 
 def until(condition: Callable[[], Any], seconds: float = 60.0) -> None:
-    """Wait for it. Raises AssertionError when it does not come."""
+    """Wait until a condition is true. Raises AssertionError on timeout."""
     deadline = time.monotonic() + seconds
     while True:
         with contextlib.suppress(OSError):
@@ -21,8 +21,10 @@ def until(condition: Callable[[], Any], seconds: float = 60.0) -> None:
 
 
 def refused(request: Callable[[], None], status: int = 500) -> None:
-    """Wait until the API server refuses a request with this HTTP status or a higher one (5xx: an error of its own, or of
-    what it asks): admission learns of what it must know through watches."""
+    """Wait until the API server rejects a request with this HTTP status or a higher one.
+
+    Admission plugins learn about changes through watches, so a rejection can be delayed.
+    """
 
     def is_refused() -> bool:
         try:

@@ -1,8 +1,4 @@
-"""The faults that a deployment has to live with, and which test injects each.
-
-A test says what it injects and what becomes of it with `@fault(...)`; `rows` reads that off the tests. This module needs
-neither the product nor a running test.
-"""
+"""The faults that a deployment must survive, and the tests that inject them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The ground for faults that are injected in this process."""
+"""The fixture for faults that are injected in this process."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ SPEED = 25.0
 
 @pytest.fixture
 async def scene(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[Scene]:
-    """The preset named by the test's parameter (besu-one-cluster when there is none), undeployed."""
+    """Empty simulated clusters for the preset in the test's parameter, or for besu-one-cluster."""
     network = api.load(getattr(request, "param", "besu-one-cluster"))
     specs = [ClusterSpec(cluster.context) for cluster in network.clusters]
     domains = [cluster.domain for cluster in network.clusters if cluster.domain]

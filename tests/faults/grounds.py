@@ -1,6 +1,6 @@
-"""Where deployments are broken: simulated clusters or real control planes, each behind a tap.
+"""Starts simulated clusters or real control planes, each behind a TCP proxy that can interrupt its traffic.
 
-This module and what it uses do not import the engine: it sees what a user sees.
+Neither this module nor its imports use the engine, so the tests only see what a user sees.
 """
 
 from __future__ import annotations
@@ -24,8 +24,10 @@ ROOT = Path(__file__).parents[2]
 
 @dataclass(frozen=True)
 class Ground:
-    """Clusters for one network. Users get `kubeconfig`, whose servers are behind `taps`; `direct` is not cut off.
-    `player` is the process that plays what runs in real ones."""
+    """Clusters for one network. `kubeconfig` connects through the `taps`, and `direct` bypasses them.
+
+    `player` is the process that simulates the workloads of real control planes.
+    """
 
     name: str
     preset: str
@@ -41,7 +43,7 @@ class Ground:
 
 @contextlib.contextmanager
 def tapped(name: str, preset: str, direct: str, folder: Path, player: int = 0) -> Iterator[Ground]:
-    """A ground for the clusters of a kubeconfig."""
+    """Put a tap in front of each cluster of a kubeconfig."""
     document: dict[str, Any] = yaml.safe_load(Path(direct).read_text())
     taps: dict[str, Tap] = {}
     with contextlib.ExitStack() as stack:
@@ -60,7 +62,7 @@ def tapped(name: str, preset: str, direct: str, folder: Path, player: int = 0) -
 
 @contextlib.contextmanager
 def simulated(preset: str, speed: float, folder: Path) -> Iterator[Ground]:
-    """The product's own sandbox, kept up."""
+    """Start bevel-tui's sandbox, and keep it running during the block."""
     process = subprocess.Popen(
         [sys.executable, "-m", "bevel_tui", "sandbox", "up", "--preset", preset, "--speed", str(speed)],
         cwd=ROOT,
@@ -81,7 +83,7 @@ def simulated(preset: str, speed: float, folder: Path) -> Iterator[Ground]:
 
 @contextlib.contextmanager
 def real(preset: str, speed: float, folder: Path) -> Iterator[Ground]:
-    """Real control planes, with somebody who plays their nodes, pods, gateways and DNS. LookupError: not built."""
+    """Start real control planes with simulated nodes, pods, gateways and DNS. Raises LookupError without the binaries."""
     from tests.control_plane import binary, planes
     from tests.control_plane.playing import Player
 

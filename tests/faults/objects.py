@@ -1,4 +1,4 @@
-"""What stands in clusters, without what differs from run to run: uids, times, versions, key material."""
+"""Dumps and compares the objects in clusters, ignoring UIDs, times, versions and key material."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ async def dump(kubeconfig: str, tag: str = "") -> dict[str, Any]:
 
 
 async def sweep(kubeconfig: str, before: dict[str, Any]) -> None:
-    """Delete what was not there before, without waiting for the end of it; our own namespace stays, without content."""
+    """Delete the objects that did not exist before, without waiting. bevel-tui's namespace is only emptied."""
     clients: dict[str, KubeClient] = {}
     async with contextlib.AsyncExitStack() as stack:
         for key in (await _all(kubeconfig)).keys() - before.keys():
@@ -109,7 +109,7 @@ def shape(kind: str, obj: dict[str, Any]) -> Any:
 
 
 def differences(wanted: dict[str, Any], found: dict[str, Any]) -> list[str]:
-    """What is missing, what is too much, what differs."""
+    """List the missing, unexpected and different objects."""
     lines = []
     for key in sorted(wanted.keys() | found.keys()):
         if wanted.get(key) != found.get(key):

@@ -1,4 +1,4 @@
-"""bevel-tui as a process that can be broken at an event of its own: the lines of `-o jsonl` tell where it is.
+"""Runs bevel-tui as a subprocess, and interrupts it at a chosen event of its `-o jsonl` output.
 
 Linux only: descendants are found through /proc. Nothing here imports the engine.
 """
@@ -39,8 +39,7 @@ def follow(
     at: int | Callable[[dict[str, Any]], bool] | None = None,
     then: Callable[[], None] | None = None,
 ) -> Events:
-    """Its events until it ends, however it ends; `then` is called once, when so many events have come as `at` says, or
-    the one that it holds for."""
+    """Return the events of a process. `then` is called once, at the event that `at` selects by count or by predicate."""
     assert process.stdout is not None
     events: Events = []
     for line in process.stdout:
@@ -88,7 +87,7 @@ def kill(pid: int) -> None:
 
 
 def runs(pid: int) -> bool:
-    """Whether a process is there and is no zombie."""
+    """Whether a process exists and is not a zombie."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
     except OSError:
@@ -107,7 +106,7 @@ def helms(pid: int) -> list[int]:
 
 
 def kill_a_helm(pid: int, seconds: float = 8.0) -> bool:
-    """SIGKILL to the next Helm process below one; False when none came up while it ran, or in that time."""
+    """Send SIGKILL to the next Helm process below `pid`. Returns False if none starts in time."""
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline and runs(pid):
         if found := helms(pid):

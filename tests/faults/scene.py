@@ -1,4 +1,4 @@
-"""A network on simulated clusters in this process, whose API servers' answers can be spoiled for our user."""
+"""Deploys a network to simulated clusters in this process, and injects faults into their API responses."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class Scene:
         cancel: Cancellation | None = None,
         **options: Any,
     ) -> list[Any]:
-        """One run; `when` sees every event as it happens. All events."""
+        """Deploy once, and return the events. `when` is called with each event as it happens."""
         options.setdefault("timeout", 240.0)  # generous: what a test waits for is an event, not this
         chosen = RunOptions(kubeconfig=self.kubeconfig, **options)
         events = []
@@ -48,7 +48,7 @@ class Scene:
         return events
 
     def spoil(self, cluster: str, fault: Callable[[Any], Any]) -> None:
-        """Let `fault` see the requests of our user first."""
+        """Let `fault` intercept bevel-tui's requests to a cluster."""
         server = self.servers[cluster]
         token = f"Bearer {server.admin.token}"
         server.faults.append(lambda request: fault(request) if request.headers.get("Authorization") == token else None)

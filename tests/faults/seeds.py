@@ -1,6 +1,6 @@
-"""One deployment that is broken at seeded moments, started again until it stands, and compared with one left in peace.
+"""Interrupts a deployment at seeded points, reruns it until it succeeds, and compares it with an uninterrupted one.
 
-This module and what it uses do not import the engine: it sees what a user sees.
+Neither this module nor its imports use the engine, so the tests only see what a user sees.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ SETTLE = 60.0
 
 @dataclass
 class Seed:
-    """What happened with one seed."""
+    """The result of one seed."""
 
     seed: int
     starts: int = 0
@@ -42,7 +42,7 @@ class Seed:
 
 @dataclass(frozen=True)
 class Yardstick:
-    """A run that nobody disturbed: what was there before, what it made, and how many events it had."""
+    """An uninterrupted run: the objects before and after it, and its number of events."""
 
     before: dict[str, Any]
     wanted: dict[str, Any]
@@ -51,8 +51,11 @@ class Yardstick:
 
 @dataclass(frozen=True)
 class Site:
-    """A network in clusters. With a `tag`, which is part of its names, it need not wait until the one before it has gone:
-    they are told apart by that, and compared without it."""
+    """A network and its clusters.
+
+    A `tag` becomes part of the network's names, so it can be deployed while the previous one is still being deleted.
+    Comparisons ignore the tag.
+    """
 
     ground: Ground
     preset: str
@@ -76,22 +79,22 @@ class Site:
         return command([*self._where(), "--yes", "-o", "jsonl", "--timeout", BUDGET], self.scratch, environ)
 
     def destroy(self) -> tuple[int | None, Events]:
-        """Take everything away, data included."""
+        """Remove the network and its data."""
         options = ["--yes", "--purge-data", "-o", "jsonl", "--timeout", BUDGET]
         process = command(["destroy", *self._where(), *options], self.scratch)
         events = follow(process)
         return process.returncode, events
 
     def sweep(self, before: dict[str, Any]) -> None:
-        """Have deleted what was not there before, without waiting for the end of it."""
+        """Delete the objects that did not exist before, without waiting for them to disappear."""
         asyncio.run(sweep(self.ground.direct, before))
 
     def dump(self) -> dict[str, Any]:
-        """What stands in the clusters, without what bears another network's tag."""
+        """The objects in the clusters, except for those with another network's tag."""
         return asyncio.run(dump(self.ground.direct, self.tag))
 
     def measure(self) -> Yardstick:
-        """Deploy in peace. Raises RuntimeError when that does not end well."""
+        """Deploy without faults. Raises RuntimeError if that fails."""
         before = self.dump()
         process = self.start()
         events = follow(process)
@@ -100,7 +103,7 @@ class Site:
         return Yardstick(before, self.dump(), len(events))
 
     def clear(self, before: dict[str, Any], seed: Seed) -> None:
-        """Destroy, and see that it has gone."""
+        """Destroy the network, and check that it is gone."""
         seed.destroyed = True
         code, events = self.destroy()
         if code:
@@ -115,7 +118,7 @@ class Site:
 
 
 class Breaking:
-    """Breaks the deployment of a site, as a seed says."""
+    """Interrupts a deployment in the ways that a seed selects."""
 
     def __init__(self, site: Site, yardstick: Yardstick, number: int, helm: str, ways: Sequence[str] = WAYS) -> None:
         self.site = site
@@ -128,7 +131,7 @@ class Breaking:
         self._helms: list[int] = []
 
     def run(self) -> Seed:
-        """Deploy with faults until it stands, and compare."""
+        """Deploy with faults until a run succeeds, and compare the result with the baseline."""
         began = time.monotonic()
         seed, taps = self.seed, self.site.ground.taps
         for _ in range(self._chance.randint(1, 3)):
@@ -163,7 +166,7 @@ class Breaking:
         return seed
 
     def _note(self, events: Events) -> None:
-        """What Helm has finished, by release: nothing may be applied again once it was."""
+        """Record the releases that Helm has finished, because they must not be applied again."""
         self.seed.starts += 1
         for event in events:
             if event["type"] == "release-applied":
@@ -172,7 +175,7 @@ class Breaking:
                 self._applied.setdefault(name, []).append(f"{event['action']} {' '.join(why)}".strip())
 
     def _fault(self, way: str, pid: int, context: str, pause: float, happened: list[str]) -> Callable[[], None]:
-        """What is done to a run; `happened` tells afterwards what really was."""
+        """Return a function that injects a fault. Afterwards, `happened` describes what was actually injected."""
         tap = self.site.ground.taps[context]
 
         def act() -> None:

@@ -1,7 +1,7 @@
-"""A TCP tap between a user and an API server: the network to one cluster, which can be cut, hung and mended.
+"""A TCP proxy in front of an API server, whose connections can be cut, stalled and restored.
 
-TLS passes through untouched, so certificates are verified as ever. It runs in a thread of its own, for programs and
-tests that wait for processes.
+TLS passes through unchanged, so certificates are still verified. The proxy has its own thread, so it keeps working
+while a test waits for a process.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any
 
 
 class Tap:
-    """Listens on a free port of loopback (`port`) and passes everything on to `target`, until told otherwise."""
+    """Listens on a free loopback `port`, and forwards all traffic to `target`."""
 
     def __init__(self, target: int) -> None:
         self.target = target
@@ -32,20 +32,20 @@ class Tap:
         self._call(self._listen())
 
     def cut(self) -> None:
-        """Every connection is reset, and nobody listens any more."""
+        """Reset all connections, and stop listening."""
         self._call(self._cut())
 
     def hang(self) -> None:
-        """Connections stay and are still accepted, but not a byte passes."""
+        """Keep and accept connections, but forward no data."""
         self._loop.call_soon_threadsafe(self._flowing.clear)
 
     def mend(self) -> None:
-        """Everything passes again; what hung comes through."""
+        """Forward traffic again, including the data that was held back."""
         self._loop.call_soon_threadsafe(self._flowing.set)
         self._call(self._listen())
 
     def close(self) -> None:
-        """End for good."""
+        """Stop the proxy."""
         self._call(self._cut())
         self._call(self._end())
         self._loop.call_soon_threadsafe(self._loop.stop)

@@ -1,4 +1,4 @@
-"""Networks, clusters and endpoints by hand: gateways are judged without any platform."""
+"""Hand-written networks, clusters and endpoints, for testing gateways without a platform."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Small preset documents, as plain data, for tests to spoil."""
+"""Small valid preset documents, as plain data, which tests modify."""
 
 from __future__ import annotations
 
@@ -81,7 +81,7 @@ INDY: Json = {
 
 
 def change(document: Json, *changes: tuple[str, Any]) -> Json:
-    """A copy with values put in by dotted path (``organizations.0.besu.members``); `...` removes."""
+    """Return a copy with values set by dotted path, such as ``organizations.0.besu.members``. `...` removes a key."""
     changed = copy.deepcopy(document)
     for path, value in changes:
         *parents, last = [int(p) if p.isdigit() else p for p in path.split(".")]
@@ -98,12 +98,12 @@ def change(document: Json, *changes: tuple[str, Any]) -> Json:
 
 
 def network(document: Json, *changes: tuple[str, Any]) -> Network:
-    """The Network of a document, changed."""
+    """Build the Network of a document, after applying the changes."""
     return Network.model_validate(change(document, *changes))
 
 
 def found(document: Json, *changes: tuple[str, Any]) -> set[tuple[str, str, str]]:
-    """What the rules say of a document: (severity, code, path)."""
+    """The problems that the rules find in a document, as (severity, code, path)."""
     return {(p.severity, p.code, format_path(p.path)) for p in problems(network(document, *changes))}
 
 

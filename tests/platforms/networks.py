@@ -1,4 +1,4 @@
-"""Networks that rules accept, of all shapes that plans know."""
+"""Valid sample networks for every platform, and Hypothesis strategies that generate more."""
 
 from __future__ import annotations
 

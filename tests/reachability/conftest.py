@@ -46,7 +46,7 @@ def pytest_asyncio_loop_factories(item: pytest.Item) -> dict[str, Callable[[], a
 
 @pytest.fixture(autouse=True)
 async def _clock(monkeypatch: pytest.MonkeyPatch) -> None:
-    """What asks for the time is told that of the loop."""
+    """Make the time functions follow the event loop's clock."""
     if isinstance(loop := asyncio.get_running_loop(), VirtualLoop):
         monkeypatch.setattr(time, "time", loop.now)
         for name in ("monotonic", "perf_counter"):
@@ -333,7 +333,7 @@ def organization_ca() -> trustme.CA:
 
 @pytest.fixture(scope="session")
 def gateway_ca() -> trustme.CA:
-    """Whoever made the gateway's default certificate."""
+    """The CA that issued the gateway's default certificate."""
     return trustme.CA(organization_name="Acme Co")
 
 

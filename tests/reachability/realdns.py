@@ -27,7 +27,7 @@ _PLACES = "/usr/sbin:/usr/local/sbin:/sbin"
 
 
 def program(name: str) -> str:
-    """The path of a program; without it the test is left out, and says why."""
+    """Return the path of a program, or skip the test if it is not installed."""
     found = shutil.which(name) or shutil.which(name, path=_PLACES)
     if found is None:
         pytest.skip(f"{name} is not installed (Debian: bind9, bind9-utils, knot)")
@@ -88,7 +88,7 @@ class RealServer:
 
 
 def until(question: Callable[[], object], what: str, seconds: float = 20.0) -> None:
-    """Ask a server of another process until it has come round."""
+    """Poll a server in another process until it gives the expected response."""
     ends = time.monotonic() + seconds
     while not question():
         assert time.monotonic() < ends, f"not in {seconds} s: {what}"

@@ -1,4 +1,4 @@
-"""Sandboxes inside the test's own event loop, at a speed at which waiting is short."""
+"""Fixtures that run a sandbox in the test's own event loop, at a high simulation speed."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ class Box:
     async def until(
         self, cluster: str, kinds: tuple[str, ...], question: Callable[[], Any], *, seconds: float = 60.0
     ) -> Any:
-        """The first true answer, asked again after changes of those kinds."""
+        """Return the first true result of a condition, which is checked whenever objects of those kinds change."""
         return await asyncio.wait_for(self.world.sites[cluster].view.until(kinds, question), seconds)
 
     def events(self, cluster: str, name: str) -> list[tuple[str, str]]:
@@ -129,9 +129,9 @@ def release_record(step: Any, network: str, objects: list[dict[str, Any]]) -> di
 
 
 class Rehearsal:
-    """Carries out a plan with plain API calls: what Helm and the engine would do, without either.
+    """Executes a plan with plain API calls, in place of Helm and the engine.
 
-    `spoil` may drop or change an object before it is created (return None to leave it out).
+    `spoil` may change an object before it is created, or return None to omit it.
     """
 
     def __init__(self, box: Box, preset: str) -> None:
@@ -187,7 +187,7 @@ class Rehearsal:
                 await self.served(cluster)
 
     async def served(self, cluster: str) -> None:
-        """Wait until every ready pod is behind its Services: a controller of its own enters it after it became ready."""
+        """Wait until every ready pod is an endpoint of its Services, which a controller updates asynchronously."""
         site = self.box.world.sites[self.contexts[cluster]]
 
         def entered() -> bool:
@@ -273,7 +273,7 @@ class Rehearsal:
         return found
 
     async def told(self, step: Any, context: str) -> Any:
-        """The values of a release with what its clusters tell; what is asked of StorageClasses stays."""
+        """The values of a release, with the facts from its clusters filled in, except for those about StorageClasses."""
         from bevel_tui.clusters.cluster_values import fill_object_values
         from bevel_tui.operations.deploy.dns.addresses import find_address
         from bevel_tui.records.steps import ClusterFact
@@ -359,7 +359,7 @@ class Rehearsal:
             raise AssertionError(f"{pod} wrote: {self.log(cluster, pod)}") from None
 
     async def hand_object(self, step: Any) -> None:
-        """What of an object (or a log) may leave it, as an object where it is needed."""
+        """Copy the part of an object or log that a handoff allows to the cluster that needs it."""
         import re
 
         from bevel_tui.plan.private_material_filter import extract
@@ -408,7 +408,7 @@ class Rehearsal:
 
 @contextlib.asynccontextmanager
 async def rehearsal(tmp_path: Path, preset: str, *, speed: float = SPEED) -> AsyncIterator[Rehearsal]:
-    """A sandbox with the clusters that a preset names, its inventory in place."""
+    """Start a sandbox with the clusters and the inventory of a preset."""
     from bevel_tui.network.load import load
 
     contexts = [cluster.context for cluster in load(preset).clusters]
@@ -425,7 +425,7 @@ def rehearse(tmp_path: Path) -> Callable[[str], contextlib.AbstractAsyncContextM
 
 
 class Fault:
-    """Takes an object away for the length of a block, exactly as it was afterwards."""
+    """Deletes an object during a block, and restores it afterwards."""
 
     def __init__(self, run: Rehearsal, cluster: str, kind: str, name: str, namespace: str) -> None:
         from bevel_tui.sandbox.workloads.watch_cache import object_ref
@@ -451,7 +451,7 @@ class Fault:
 
 
 async def again(run: Rehearsal, step_id: str, job: str, change: Callable[[dict[str, Any]], None] | None = None) -> None:
-    """Run a release's Job anew, perhaps with its manifest changed."""
+    """Run a release's Job again, optionally with a changed manifest."""
     from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
     step = next(s for s in run.plan.steps if s.id == step_id)

@@ -1,4 +1,4 @@
-"""Steps for stories that back up a network's volumes and restore them into a spare cluster."""
+"""Steps for scenarios that back up a network's volumes and restore them into a spare cluster."""
 
 import contextlib
 import copy

@@ -1,4 +1,4 @@
-"""A saved state is a process: its copy (`os.fork`) has the clusters, the ledgers and the clock, and costs milliseconds.
+"""Forks the test process, which copies its clusters, ledgers and clock in milliseconds.
 
 The copy must not disturb what it shares with the original, which waits meanwhile. So it gets its own connections between
 the simulator and the API servers, and its own selector. Listening sockets stay shared, so that all addresses stay valid.

@@ -1,4 +1,4 @@
-"""What is so, by the API servers and the simulated ledgers. Like `audit`, this module imports nothing of the product."""
+"""Reads the actual state from the API servers and the simulated ledgers. Like `audit`, it imports nothing of the product."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What must hold after every step, whatever operators did: one ledger, nothing of others changed, commands that agree."""
+"""The invariants after every step: there is one ledger, other teams' objects are unchanged, and the commands agree."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ def _differ(data: dict[str, str], former: dict[str, str]) -> bool:
 
 @dataclass
 class Judge:
-    """Remembers the ledger of the beginning and what belongs to others."""
+    """Records the initial ledger and other teams' objects, and checks the invariants against them."""
 
     operator: Operator
 
@@ -73,7 +73,7 @@ class Judge:
     # ------------------------------------------------------------ the ledger
 
     def begin(self) -> None:
-        """Take the present ledger for the right one."""
+        """Record the current ledger as the expected one."""
         self.keys, self.block, self.volumes = self._keys(), self._block(), self.operator.volumes()
 
     def _keys(self) -> dict[tuple[str, str, str, str], dict[str, str]]:

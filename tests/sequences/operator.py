@@ -1,4 +1,4 @@
-"""A platform engineer with up to three clusters, a preset, a shell, and a habit of following advice."""
+"""A simulated operator with up to three clusters, a preset and a shell, who follows bevel-tui's remedies."""
 
 from __future__ import annotations
 

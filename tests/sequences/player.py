@@ -1,4 +1,4 @@
-"""Play sequences of operations and judge each step.
+"""Runs sequences of operations, and checks the invariants after each step.
 
     python -m tests.sequences.player --minutes 30                       # new seeds of Fabric and Besu
     python -m tests.sequences.player --platform indy --first 0 --seeds 20 --steps 4

@@ -1,4 +1,4 @@
-"""A decorator that turns an operator's story into a test, and the steps and assertions that stories share."""
+"""Decorators that turn an operator's scenario into a test, and the steps and assertions that scenarios share."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _STORIES: list[Story] = []
 
 
 def told(platform: str, clusters: int) -> Callable[[Story], Callable[[], None]]:
-    """Make a test of a coroutine that gets an operator with empty clusters."""
+    """Turn a coroutine into a test that receives an operator with empty clusters."""
 
     def decorate(story: Story) -> Callable[[], None]:
         def test() -> None:  # pytest cannot put a mark on a lambda
@@ -33,7 +33,7 @@ def told(platform: str, clusters: int) -> Callable[[Story], Callable[[], None]]:
 def starting_from(
     beginning: Story, platform: str, clusters: int, *, has_spare: bool = False
 ) -> Callable[[Story], Callable[[SavedStates], None]]:
-    """Like `told`, but the story continues a copy of `beginning`, which consecutive tests run only once."""
+    """Like `told`, but the scenario continues from a copy of `beginning`, which consecutive tests run only once."""
 
     def decorate(story: Story) -> Callable[[SavedStates], None]:
         _STORIES.extend((beginning, story))
@@ -49,7 +49,7 @@ def starting_from(
 
 @dataclass(frozen=True)
 class _RunStory:
-    """A stage that refers to a story by its index, because a decorated function cannot be pickled."""
+    """A stage that refers to a scenario by its index, because a decorated function cannot be pickled."""
 
     index: int
 

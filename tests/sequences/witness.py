@@ -1,4 +1,4 @@
-"""The judge of a single command: it compares what the command showed with what happened.
+"""Checks a single command by comparing what it reported with what it did.
 
 It knows nothing of the product. It reads `facts`, `cluster_changes`, `markers`, `forks`, the command line, and the screen as a user would: by
 the names of nodes and a few plain words. If the command asked a question, only the text up to that question counts as shown.
@@ -89,11 +89,11 @@ class Witness:
         self._most_down = 0
 
     def look_away(self) -> None:
-        """Somebody else acts now."""
+        """Skip the checks of the current command, because another actor makes changes during it."""
         self._consent = None
 
     async def end(self, code: int, output: str) -> None:
-        """Judge the command by its exit code. A command that was stopped from outside only has to keep the data."""
+        """Check the command according to its exit code. A command that was interrupted only has to keep the data."""
         consent, shown = self._consent, self._read_shown()
         if consent is not None and code not in STOPPED:
             if code == REFUSED or consent.verb in _READING:

@@ -1,4 +1,4 @@
-"""How well what is shown can be read: contrasts of text as it is really drawn, in every theme (WCAG 2.2, 1.4.3, 1.4.6)."""
+"""Measures the contrast of the rendered text in every theme (WCAG 2.2, 1.4.3 and 1.4.6)."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def texts(app: App[Any]) -> Iterator[tuple[str, Style]]:
 
 
 def hard_to_read(app: App[Any], least: float) -> list[str]:
-    """What is below the least contrast, in words."""
+    """Describe the texts whose contrast is below the minimum."""
     found = []
     for text, style in texts(app):
         assert style.color is not None and style.bgcolor is not None, text

@@ -22,13 +22,13 @@ TIMEOUT_SECONDS = 120.0
 
 
 class Person:
-    """Somebody at the deployment's screen: keys in, words out."""
+    """Presses keys on the deploy screen, and reads its text."""
 
     def __init__(self, app: BevelApp, pilot: Any) -> None:
         self.app, self.pilot = app, pilot
 
     async def deploys(self, preset: str, kubeconfig: Path) -> Session:
-        """A new run on the screen."""
+        """Start a deployment, and show its screen."""
         network = api.load(str(PRESETS / preset))
         options = RunOptions(kubeconfig=str(kubeconfig), journal=False)
         await self.app.push_screen(DeployScreen(Deployment(network=network, options=options, preset=preset)))
@@ -36,7 +36,7 @@ class Person:
         return self.app.sessions[-1]
 
     async def sees(self, *words: str) -> None:
-        """Waits until all of this is shown."""
+        """Wait until the screen shows all of the texts."""
 
         def shown() -> bool:
             text = " ".join(picture(self.app).split())
@@ -45,7 +45,7 @@ class Person:
         await self.until(shown, words)
 
     async def knows(self, session: Session, fact: Callable[[RunView], Any]) -> None:
-        """Waits until the run is so."""
+        """Wait until the run's state meets a condition."""
         await self.until(lambda: fact(session.view), fact)
 
     async def until(self, ready: Callable[[], Any], what: object) -> None:
@@ -63,7 +63,7 @@ class Person:
         await settle(self.pilot)
 
     async def chooses(self, session: Session, step: str) -> None:
-        """The cursor goes to a step, as the palette's command does."""
+        """Move the cursor to a step, as the command palette does."""
         screen = cast("DeployScreen", self.app.screen)
         screen._go_to(f"s/{step}")
         await settle(self.pilot)

@@ -1,4 +1,4 @@
-"""bevel-tui on a pseudo-terminal of the standard library: what it writes, line by line, and keys for it."""
+"""Runs bevel-tui on a pseudo-terminal, sends it keys and reads its raw output."""
 
 from __future__ import annotations
 

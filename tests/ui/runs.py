@@ -1,4 +1,4 @@
-"""Sessions that play a recording or a story up to a moment, and stay there."""
+"""Deployment sessions that replay recorded or hand-written events."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def until(events: Iterable[AnyEvent], kind: str, number: int = 1) -> list[AnyEve
 
 
 class Played(Session):
-    """A session whose events are given. It ends with `run-finished`; else it stays as it is until it is stopped."""
+    """A session that replays the given events. Unless the last one is `run-finished`, it stays open until it is stopped."""
 
     def __init__(self, events: Iterable[AnyEvent], **more: Any) -> None:
         self.queue: asyncio.Queue[AnyEvent] = asyncio.Queue()

@@ -38,7 +38,7 @@ FOLDER = Path(__file__).parent / "snapshots"
 
 @asynccontextmanager
 async def running(app: App[Any], size: tuple[int, int]) -> AsyncIterator[Pilot[Any]]:
-    """The app in a terminal of that size, without animations."""
+    """Run the app in a terminal of that size, without animations."""
     app.animation_level = "none"
     async with app.run_test(size=size, notifications=True) as pilot:
         await settle(pilot)
@@ -46,10 +46,10 @@ async def running(app: App[Any], size: tuple[int, int]) -> AsyncIterator[Pilot[A
 
 
 async def settle(pilot: Pilot[Any]) -> None:
-    """Until every message, refresh and layout that is due has been worked off, however slow the machine.
+    """Wait until all pending messages, refreshes and layouts have been processed.
 
-    A pause of the pilot ends when this process gets no processor for a moment, which is the rule beside busy neighbours;
-    so it is asked of the widgets themselves whether they have anything left to do.
+    `Pilot.pause` returns as soon as this process is idle, which also happens when a busy machine gives it no CPU. So
+    this asks the widgets whether they have work left.
     """
     for _ in range(3):
         await pilot.pause()
@@ -83,7 +83,7 @@ def _busy(app: App[Any]) -> bool:
 
 
 def picture(app: App[Any]) -> str:
-    """What the terminal shows, as lines without trailing blanks, screens below dialogs included."""
+    """Return the text on the terminal, including screens below dialogs, as lines without trailing spaces."""
     lines = _printed(app).export_text(styles=False).splitlines()
     return "\n".join(line.rstrip() for line in lines[: app.size.height]) + "\n"
 
@@ -99,7 +99,7 @@ def is_too_wide(box: Lines) -> bool:
 
 
 def _printed(app: App[Any]) -> Console:
-    """A console that was shown what the terminal shows."""
+    """Return a console that has recorded the terminal's content."""
     width, height = app.size
     console = Console(
         width=width, height=height, file=io.StringIO(), force_terminal=True, record=True, legacy_windows=False
@@ -114,12 +114,12 @@ def read_lines(app: App[Any]) -> list[list[Segment]]:
 
 
 def draw_picture(app: App[Any], title: str) -> str:
-    """What is shown, as an SVG."""
+    """Return an SVG of the screen."""
     return pictures.svg(read_lines(app), app.size.width, title)
 
 
 def keep_picture(app: App[Any], name: str) -> None:
-    """Write what is shown as an SVG, if BEVEL_TUI_PICTURES names a folder."""
+    """Save an SVG of the screen, if BEVEL_TUI_PICTURES names a folder."""
     if folder := os.environ.get("BEVEL_TUI_PICTURES"):
         width, height = app.size
         Path(folder).mkdir(parents=True, exist_ok=True)
@@ -127,7 +127,7 @@ def keep_picture(app: App[Any], name: str) -> None:
 
 
 def compare(pilot: Pilot[Any], name: str) -> None:
-    """Hold what is shown against `snapshots/NAME-WIDTHxHEIGHT.txt`. Raises AssertionError with a diff."""
+    """Compare the screen with `snapshots/NAME-WIDTHxHEIGHT.txt`. Raises AssertionError with a diff."""
     app = pilot.app
     width, height = app.size
     path = FOLDER / f"{name}-{width}x{height}.txt"

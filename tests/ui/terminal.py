@@ -1,4 +1,4 @@
-"""bevel-tui on a real terminal: a tmux session of its own, keys in, lines out."""
+"""Runs bevel-tui in its own tmux session, sends it keys and reads its screen."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ TIMEOUT_SECONDS = 120.0
 
 
 class Terminal:
-    """A session; `wait` and `keys` are all that a person can do."""
+    """A tmux session that runs bevel-tui."""
 
     def __init__(self, socket: str) -> None:
         self._tmux = ["tmux", "-L", socket, "-f", os.devnull]
@@ -27,11 +27,11 @@ class Terminal:
         return subprocess.run([*self._tmux, *arguments], check=True, capture_output=True, text=True).stdout
 
     def screen(self) -> str:
-        """What is shown, blanks drawn together."""
+        """Return the text on the screen, with whitespace collapsed."""
         return " ".join(self.run("capture-pane", "-p").split())
 
     def wait(self, *words: str, wait_timeout: float = TIMEOUT_SECONDS) -> str:
-        """Until all of this is shown."""
+        """Wait until the screen shows all of the texts."""
         end, pause = time.monotonic() + wait_timeout, 0.05
         while True:
             shown = self.screen()

@@ -29,7 +29,7 @@ from tests.ui.snapshot import picture
 
 
 def row(context: str, **facts: Any) -> SurveyRow:
-    """A context that nobody has asked yet."""
+    """A context that has not been queried yet."""
     return SurveyRow(context=context, server=f"https://{context}.example.com:6443", user="admin", **facts)
 
 
@@ -97,7 +97,7 @@ CLUSTERS = (EAST, WEST, DEAD, LOGIN, TWIN, KIND)
 
 
 class Deployed:
-    """What the wizard handed on."""
+    """The deployments that the wizard has requested."""
 
     def __init__(self) -> None:
         self.calls: list[tuple[Any, str | None, Path | None]] = []
@@ -154,7 +154,7 @@ def edit_running_network(monkeypatch, folder, preset="besu-haproxy"):
 
 
 async def ready_now(pilot: Pilot[Any]) -> None:
-    """Until every key, message and worker has been worked off."""
+    """Wait until all keys, messages and workers have been processed."""
     await pilot.pause()
     if any(not worker.is_finished for worker in pilot.app.workers):
         await pilot.app.workers.wait_for_complete()

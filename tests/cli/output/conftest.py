@@ -1,4 +1,4 @@
-"""Streams that say what they are, and a clock that ticks."""
+"""Fixtures for output tests: a fake terminal stream and a fake clock."""
 
 from __future__ import annotations
 

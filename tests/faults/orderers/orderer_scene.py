@@ -1,4 +1,4 @@
-"""A scene that changes the orderers of a Fabric network, and checks that its clients can submit at every step."""
+"""A testbed that changes the orderers of a Fabric network, and checks that clients can submit at every step."""
 
 from __future__ import annotations
 

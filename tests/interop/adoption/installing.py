@@ -1,4 +1,4 @@
-"""Networks as people install them without this program: `helm install` with the commands and values of the charts' READMEs.
+"""Installs networks without bevel-tui, with the `helm install` commands and values from the charts' READMEs.
 
 The charts are Bevel's own where BEVEL_CHARTS names them, else placeholder charts that render the same objects, reduced.
 """
@@ -68,7 +68,7 @@ DEFAULTS: dict[str, dict[str, Any]] = {
 
 
 class Person:
-    """Somebody with helm and kubectl."""
+    """A user who works with helm and kubectl."""
 
     def __init__(self, box: Box, folder: Path) -> None:
         self.box = box
@@ -230,6 +230,6 @@ def _labelled(manifest: Mapping[str, Any], labels: Mapping[str, Any]) -> dict[st
 
 @asynccontextmanager
 async def person(tmp_path: Path, *contexts: str) -> AsyncIterator[Person]:
-    """Simulated clusters of these contexts, and somebody who works on them."""
+    """Start simulated clusters for these contexts, and yield a user who has access to them."""
     async with running(tmp_path, *contexts) as box:
         yield Person(box, tmp_path / "charts")

@@ -1,4 +1,4 @@
-"""What operators do with an adopted network, and a look at what it changed."""
+"""Runs commands on an adopted network, and checks which objects have changed."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ Versions = dict[tuple[str, str, str, str], str]
 
 
 class Operator:
-    """Somebody with the preset of an adopted network."""
+    """Runs commands on the preset of an adopted network."""
 
     def __init__(self, person: Person, network: Network) -> None:
         self.person = person
@@ -107,6 +107,6 @@ async def versions(person: Person) -> Versions:
 
 
 def changed(before: Versions, after: Versions) -> set[str]:
-    """Objects that are new, others or gone, as ``Kind namespace/name``."""
+    """The objects that were added, changed or deleted, as ``Kind namespace/name``."""
     keys = {key for key in before.keys() | after.keys() if before.get(key) != after.get(key)}
     return {f"{kind} {namespace}/{name}" for _, kind, namespace, name in keys}

@@ -1,7 +1,7 @@
-"""A small world for the engine: clusters in memory, a Helm that records, charts and a DNS gate that are always there.
+"""In-memory fakes for the deployment engine: clusters, Helm, charts and reachability checks.
 
-Everything happens in the event loop's time, so schedules are asserted in virtual time (looptime) and a whole
-deployment takes milliseconds. The clusters count every write: that is what idempotence is asserted with.
+Everything runs in the event loop's virtual time (looptime), so tests can assert schedules, and a whole deployment takes
+milliseconds. The clusters count every write, which lets tests assert idempotence.
 """
 
 from __future__ import annotations
@@ -61,7 +61,7 @@ def _stamp() -> str:
 
 
 def copied(tree: Any) -> Any:
-    """A deep copy of what an API server could hold (several times as quick as `copy.deepcopy`)."""
+    """Deep-copy a JSON value, several times faster than `copy.deepcopy`."""
     return pickle.loads(pickle.dumps(tree))
 
 
@@ -211,7 +211,7 @@ class MemoryCluster:
     # ---- the world behind it
 
     def put(self, obj: Mapping[str, Any]) -> dict[str, Any]:
-        """An object that others made: not counted as a write of ours."""
+        """Add an object as another client would. This does not count as a write by bevel-tui."""
         key = self._key(obj)
         there = self.objects.get(key)
         stored = copied(dict(obj))
@@ -222,13 +222,13 @@ class MemoryCluster:
         return self._store(None, key, stored, "MODIFIED" if there else "ADDED")
 
     def remove(self, api_version: str, kind: str, namespace: str | None, name: str) -> None:
-        """An object that others deleted."""
+        """Delete an object as another client would."""
         key = (api_version, kind, namespace, name)
         obj = self.objects.pop(key)
         self._tell("DELETED", key, obj)
 
     def status(self, kind: str, namespace: str | None, name: str, **status: Any) -> None:
-        """A controller's or kubelet's report."""
+        """Update an object's status as a controller or kubelet would."""
         for key, obj in self.objects.items():
             if key[1:] == (kind, namespace, name):
                 obj["status"] = {**obj.get("status", {}), **status}
@@ -241,7 +241,7 @@ class MemoryCluster:
             queue.put_nowait(("ERROR", {}))
 
     def apply(self, obj: Mapping[str, Any]) -> None:
-        """What Helm applies: a write of its own, and controllers that get to work."""
+        """Apply an object as Helm would: count the write, and start the controllers."""
         key = self._key(obj)
         if key in self.objects and key[1] == "Job":
             if self.objects[key].get("spec", {}).get("template") != obj.get("spec", {}).get("template"):
@@ -479,7 +479,7 @@ class RecordingHelm:
     async def _hooks(
         self, cluster: MemoryCluster, step: ReleaseStep, moment: str, cancel: asyncio.Event
     ) -> HelmOutcome | None:
-        """Run what is due at that moment; how the first one failed that did."""
+        """Run the hooks that are due, and return the first failure, if any."""
         for item in step.expects:
             if item.hook and moment in item.hook.split(","):
                 failed = await self._hook(cluster, item.ref, cancel)
@@ -559,7 +559,7 @@ class RecordingHelm:
 
 
 class MemoryCharts:
-    """Every chart is there; the digest of one can be changed."""
+    """A chart source that has every chart. Tests can change a chart's digest."""
 
     def __init__(self) -> None:
         self.digests: dict[str, str] = {}
@@ -576,7 +576,7 @@ class MemoryCharts:
 
 
 class MemoryReach:
-    """DNS that is right after `delay` seconds, checks that answer what they are told to."""
+    """Fake reachability: DNS is correct after `delay` seconds, and the checks return the results that a test sets."""
 
     def __init__(self) -> None:
         self.delay = 0.0
@@ -870,7 +870,7 @@ def two_clusters() -> MemoryPlan:
 
 @dataclass
 class World:
-    """Everything a run meets. `run` deploys `plan` and returns the events."""
+    """The fakes that a deployment needs. `run` deploys `plan` and returns the events."""
 
     plan: MemoryPlan
     clusters: dict[str, MemoryCluster] = field(default_factory=dict)
@@ -894,7 +894,7 @@ class World:
         return step
 
     def ports(self, service: ObjectRef) -> set[int]:
-        """What a Service opens: what the plan waits for."""
+        """The ports that a Service opens, which are those that the plan waits for."""
         return {p for s in self.plan.steps if isinstance(s, AddressStep) and s.service == service for p in s.ports} | {
             80
         }
@@ -931,7 +931,7 @@ class World:
         return [event async for event in stream]
 
     def writes(self) -> list[tuple[str, str, str, str]]:
-        """Every write of ours so far, over all clusters."""
+        """All writes by bevel-tui so far, in all clusters."""
         return [(name, *write) for name, cluster in self.clusters.items() for write in cluster.writes]
 
     def versions(self) -> dict[Any, str]:

@@ -1,7 +1,7 @@
-"""A shipped preset in memory: its own plan, clusters that make what the plan says, and states that can be taken again.
+"""Deploys a shipped preset to in-memory clusters, and saves their state at every event.
 
-`Recording` runs one deployment in virtual time and keeps, for every event, what stood in the clusters at that moment:
-that is what a killed process leaves behind. A `revived` world starts from there.
+`Recording` runs one deployment in virtual time. Each saved state is what a process would leave behind if it were killed
+at that event, so tests can resume the deployment from there.
 """
 
 from __future__ import annotations
@@ -65,13 +65,13 @@ def references(network: Network) -> set[str]:
 
 
 def planned(network: Network) -> MemoryPlan:
-    """The plan of a network that is nowhere yet."""
+    """The plan of a network that has not been deployed yet."""
     built = build(network)
     return MemoryPlan(built.steps, built.network_name, built.id)
 
 
 class PresetCluster(MemoryCluster):
-    """Its controllers know more kinds, and its workloads write what their release is planned to produce."""
+    """An in-memory cluster with more controllers, whose workloads create the planned outputs of their release."""
 
     def __init__(self, context: str) -> None:
         super().__init__(context)
@@ -108,7 +108,7 @@ class PresetCluster(MemoryCluster):
         return objects
 
     def work_on(self) -> None:
-        """Everything whose controller or pod had not come to an end yet goes on."""
+        """Resume every controller and pod that had not finished."""
         for key, obj in list(self.objects.items()):
             if not obj.get("status") and not key[3].startswith("sh.helm"):
                 self._begin(key)
@@ -119,7 +119,7 @@ State = tuple[dict[str, dict[Any, dict[str, Any]]], tuple[int, ...]]
 
 
 class PresetWorld(World):
-    """`World` for the plan of a whole preset, as it is in the beginning or as a `State` says."""
+    """A `World` for the plan of a whole preset, either empty or restored from a `State`."""
 
     def __init__(self, network: Network, plan: MemoryPlan | None = None, state: State | None = None) -> None:
         self.state = state
@@ -155,19 +155,19 @@ class PresetWorld(World):
             cluster.work_on()
 
     def kept(self) -> State:
-        """What stands in the clusters now."""
+        """The current state of the clusters."""
         return (
             {context: copied(cluster.objects) for context, cluster in self.clusters.items()},
             self.moved(),
         )
 
     def moved(self) -> tuple[int, ...]:
-        """Different whenever anything in the clusters is."""
+        """A value that changes whenever anything in the clusters does."""
         return tuple(cluster.version for cluster in self.clusters.values())
 
     @staticmethod
     def _furnish(cluster: MemoryCluster) -> None:
-        """What is in every cluster before anybody comes: a node and a way to store."""
+        """Add what every empty cluster has: a node and a storage class."""
         node = _object(ObjectRef("v1", "Node", "node-1"), spec={"providerID": "example://node-1"})
         node["status"] = {"addresses": [{"type": "InternalIP", "address": "192.0.2.10"}]}
         cluster.put(node)
@@ -176,7 +176,7 @@ class PresetWorld(World):
         cluster.put(storage)
 
     def _say_what_is_made(self) -> None:
-        """Every workload of a release writes what the release is planned to produce, once."""
+        """Make the workloads of each release create its planned outputs, once."""
         contents = self._contents()
         contexts = {name: context for context, name in self.names.items()}
         for step in self.plan.steps:
@@ -226,7 +226,7 @@ T = TypeVar("T")
 
 
 def virtual(work: Coroutine[Any, Any, T]) -> T:
-    """Carry it out in an event loop whose time passes at once; what it leaves behind is ended.
+    """Run a coroutine in virtual time, and cancel the tasks that it leaves behind.
 
     Nothing is done in threads: virtual time would run ahead of them.
     """
@@ -257,7 +257,7 @@ async def _end_all() -> None:
 
 @dataclass
 class Moment:
-    """What a process leaves behind that is killed while the clusters are in one state."""
+    """The state that a process leaves behind if it is killed at one event."""
 
     state: State
     #: the events after which the clusters were like that, by their place in the run
@@ -268,7 +268,7 @@ class Moment:
 
 @dataclass
 class Recording:
-    """One deployment that nobody disturbed."""
+    """An uninterrupted deployment, with the clusters' state at each event."""
 
     moments: list[Moment] = field(default_factory=list)
     events: list[AnyEvent] = field(default_factory=list)
@@ -300,7 +300,7 @@ class Recording:
 
 
 async def started(world: PresetWorld) -> list[AnyEvent]:
-    """The same command again, in a process of its own; the clusters go on with what they were at."""
+    """Run the deployment again as a new process would, while the clusters resume their pending work."""
     world.resume()
     for cluster in world.clusters.values():
         for key, obj in cluster.objects.items():

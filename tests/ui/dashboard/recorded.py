@@ -1,7 +1,7 @@
-"""Snapshots for the dashboard's tests: one recorded from simulated clusters, and what it looks like when things break.
+"""Snapshots for the dashboard's tests: a recording of a healthy network, and variants with faults.
 
-`besu-two-clusters.snapshot.json.gz` is what `bevel-tui diagnose --preset besu-two-clusters --save` wrote of a network
-that was well. The broken ones are the same with one thing changed, as the kubelet would have written it.
+`besu-two-clusters.snapshot.json.gz` was written by `bevel-tui diagnose --preset besu-two-clusters --save`. Each variant
+changes one thing in it, as the kubelet would.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ POD = "besu-node-member-supplychain-1-0"
 
 
 def healthy() -> Snapshot:
-    """A network that is well, with what its nodes say of their ledger."""
+    """A healthy network, including its nodes' reports about the ledger."""
     snapshot = load(FILE)
     ledgers = (
         LedgerMetrics(
@@ -57,7 +57,7 @@ def _with(snapshot: Snapshot, name: str, **changes: Any) -> Snapshot:
 
 
 def image_gone(snapshot: Snapshot | None = None) -> Snapshot:
-    """A pod's image is in no registry. Message: containerd's, as the kubelet passes it on."""
+    """A pod whose image does not exist, with containerd's message as the kubelet reports it."""
     snapshot = snapshot or healthy()
     east = snapshot.cluster("east")
     assert isinstance(east, ClusterSnapshot)
@@ -168,7 +168,7 @@ def stopped() -> Snapshot:
 
 
 def unasked() -> Snapshot:
-    """What a watch has before its first question."""
+    """The snapshot of a watch that has not queried the nodes yet."""
     return replace(healthy(), checks=(), ledgers=(), answers=())
 
 
@@ -181,7 +181,7 @@ def cluster_dead(snapshot: Snapshot | None = None) -> Snapshot:
 
 
 def checked(snapshot: Snapshot | None = None) -> Snapshot:
-    """Checks that failed, from here and from inside."""
+    """A snapshot with failed checks, both from this machine and from inside a cluster."""
     snapshot = snapshot or healthy()
     wrong = CheckResult(
         id="dns-address",
@@ -213,7 +213,7 @@ def checked(snapshot: Snapshot | None = None) -> Snapshot:
 
 
 class Played:
-    """A watch that plays snapshots, for `Source`: the next one comes when `push` gives it."""
+    """A fake watch for `Source`, which yields each snapshot that is passed to `push`."""
 
     def __init__(self, *snapshots: Snapshot, refuse: BevelError | None = None) -> None:
         self.queue: asyncio.Queue[Snapshot] = asyncio.Queue()
