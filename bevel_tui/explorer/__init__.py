@@ -1,1 +1,4 @@
-"""Read the blocks and transactions of a running ledger, and deploy and call the user's contracts."""
+"""Read the blocks and transactions of a running ledger, and deploy and call the user's contracts.
+
+The core never imports this part. The code that understands a ledger's blocks is in `platforms/LEDGER/explorer`.
+"""

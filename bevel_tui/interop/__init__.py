@@ -1,1 +1,4 @@
-"""Work with other tools: import Bevel's network.yaml, export to GitOps tools, and adopt what others deployed."""
+"""Work with other tools: import Bevel's network.yaml, export to GitOps tools, and adopt what others deployed.
+
+The core never imports this part. The code that converts a ledger's own settings is in `platforms/LEDGER/interop`.
+"""

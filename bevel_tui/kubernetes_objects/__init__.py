@@ -1,1 +1,1 @@
-"""Kubernetes logic that needs no cluster access, such as kinds, readiness and permits for destructive changes."""
+"""Kubernetes logic that needs no cluster access: kinds, readiness, manual changes and permits."""

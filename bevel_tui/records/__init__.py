@@ -1,1 +1,5 @@
-"""Types that several layers share. They contain data and no logic."""
+"""Types that several packages share, such as the preset's general fields, steps, events, errors and findings.
+
+A type that only one package needs belongs in that package. Helpers belong in `text`, `masking`, `charts` or
+`kubernetes_objects`.
+"""

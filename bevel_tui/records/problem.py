@@ -1,8 +1,32 @@
 """The common type for reporting that something is wrong.
 
-`BevelError`, `Finding`, `CheckResult` and the events are public formats, so they keep their own fields. All other code
-passes a `Problem`. `views/problems.py` converts the public types, and is the only module that formats problems for
-display.
+A `Problem` is a cause and a remedy, optionally tied to the cluster and step that would fail. Any layer may create one,
+and it becomes displayed text, a check result, a finding or an error. It is internal, so it is free to change. Use it
+unless one of the following types clearly applies.
+
+Three types are public formats, like the events, so their fields must stay compatible. `views/findings/problems.py`
+converts them to a `Problem`, and is the only module that formats problems for display.
+
+- `Finding`: a diagnosed fault in an object, linked to its cause. `diagnosis/rules/` reports most of them, for the
+  output of `diagnose` and for events.
+- `CheckResult`: the outcome of a check in `reachability/` or of a platform's probe, even if it passed. It appears in
+  the output of `check`, in events and in stored snapshots. Diagnosis rules turn failures into findings.
+- `BevelError`: the exception for a command that cannot continue. It becomes an error message and an exit code.
+
+Five internal types carry more than a `Problem` can:
+
+- `PresetProblem`: an error or warning from `network/load.py` or a validation rule. Its YAML path is needed to find the
+  line or the wizard field. It becomes a line in a `BevelError`, or a plan note if it is a warning.
+- `Refusal`: an `Effect` that a rule in `gate_table.toml` blocks. `loss_gate` keeps both in it, so that several refusals
+  can be ranked and their remedies merged. It becomes a `BevelError`, a row in `plan --diff`, or a warning if the change
+  is only skipped.
+- `QuorumShortfall`: `network/stop_rule.py` found that stopping or removing a node would break a service's quorum. This
+  is often temporary, and callers need the list of missing nodes. It becomes a wait and, on timeout, a `BevelError`, or
+  else a refused restart.
+- `BrokenLink`: the failing hop on the path from a client to a node, from `diagnosis/health/`. The root cause search
+  needs the node and the hop, and there is no remedy yet. It becomes an `Availability` and a `Finding`.
+- `Availability`: whether a service or organization can process transactions, so it also represents healthy and unknown
+  states. It is part of `Health`, and from there of the Ledger line.
 
 Every command loads this module to print errors, so it must not have heavy imports.
 """

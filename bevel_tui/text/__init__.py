@@ -1,1 +1,1 @@
-"""Helpers for reading user-written text, such as files and YAML, and for reporting mistakes in it."""
+"""Parse and format text: users' files, YAML and JSON, quantities, addresses, lists of names and shell commands."""

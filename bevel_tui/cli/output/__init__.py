@@ -1,0 +1,1 @@
+"""Print the results of commands as text, tables, JSON lines or JUnit. Text that screens share comes from `views`."""

@@ -1,7 +1,7 @@
 """Simulated Kubernetes API servers, complete enough for unmodified kubectl, Helm and Kubernetes clients.
 
 No existing package does this: the emulators on PyPI either fail at Helm's OpenAPI step or have no server, and all the
-others need containers or a Kubernetes build (engineering notes, section 2). Names, fields, types, list keys and merge
+others need containers or a Kubernetes build. Names, fields, types, list keys and merge
 keys come from the OpenAPI documents that Kubernetes publishes (`data/`, `tools/kubernetes_api.py`). Responses and
 messages use the real server's wording, because both people and tools read them.
 

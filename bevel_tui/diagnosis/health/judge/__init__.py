@@ -9,4 +9,7 @@
 
 Every answer is yes, no or unknown. "Yes" needs a test that passed, and "no" needs one that failed. Everything here is
 pure.
+
+The Ledger line, the stop rule, the recovery rules and the dashboard build its `Evidence` from whatever they have read,
+and missing evidence never causes a "no". `tests/laws/test_one_judge.py` checks that the commands agree.
 """

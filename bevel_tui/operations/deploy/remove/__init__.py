@@ -1,1 +1,4 @@
-"""Remove a network or roll back a run. Both use the same removal steps, in the same order."""
+"""Remove a network (`destroy`), clear it from a cluster that it has left (`cleanup`), or roll back a run.
+
+A rollback uses the same removal steps as `destroy`, in the same order.
+"""
