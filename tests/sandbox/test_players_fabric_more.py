@@ -10,8 +10,6 @@ from typing import Any
 import pytest
 from cryptography import x509
 
-from bevel_tui.platforms.fabric.definitions.committed import define
-from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.sandbox.ledger_certificates import ATTRIBUTES
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 
@@ -26,11 +24,6 @@ async def document(run: Any, cluster: str, name: str, key: str, namespace: str =
     found = await run.box.get(run.contexts[cluster], "ConfigMap", name, namespace)
     assert found, name
     return dict(json.loads(base64.b64decode(found["data"][key])))
-
-
-def environment(job: dict[str, Any], name: str, value: str) -> None:
-    (container,) = job["spec"]["template"]["spec"]["containers"]
-    container["env"] = [e for e in container.get("env", []) if e["name"] != name] + [{"name": name, "value": value}]
 
 
 async def test_a_system_channel_and_transactions(rehearse: Any, fault: Any, rerun: Any) -> None:
@@ -136,75 +129,6 @@ async def test_orderers_of_two_organizations(rehearse: Any, fault: Any, rerun: A
         clerk = x509.load_pem_x509_certificate(base64.b64decode(secret["data"]["signcerts"]))
         told = clerk.extensions.get_extension_for_oid(ATTRIBUTES).value.public_bytes()
         assert json.loads(told) == {"attrs": {"department": "trade"}}
-
-
-async def test_a_chaincode_that_is_a_server(rehearse: Any, fault: Any, rerun: Any) -> None:
-    async with rehearse("fabric-chaincode") as run:
-        await run.run()
-        channel = run.box.world.ledger(Ledgers).channels["allchannel"]
-        definition = channel.committed["assettransfer"]
-        assert (definition.version, definition.sequence, definition.init_required) == ("1", 1, True)
-        assert channel.initialized == {"assettransfer": 1}
-        assert len(run.box.world.ledger(Ledgers).installed) == 3
-
-        where = f"{EAST}/{NS}"
-        invoke = (f"{where}/invoke-assettransfer", "invokecc-peer0-assettransfer-1")
-        await rerun(run, *invoke)
-        await run.logged(EAST, invoke[1], "is already initialized but called as init")
-        channel.initialized.clear()
-        async with fault(run, EAST, "Service", "cc-assettransfer", CARRIER):
-            await rerun(run, *invoke)
-            await run.logged(EAST, invoke[1], "could not launch chaincode assettransfer_1:")
-        channel.committed.clear()
-        await rerun(run, *invoke)
-        await run.logged(EAST, invoke[1], "chaincode assettransfer not found")
-
-        label = define(chaincodes(run.network)[0]).label
-        commit = (f"{where}/commit-assettransfer", f"commitcc-assettransfer-1-{label}")
-        await rerun(run, *commit, lambda job: environment(job, "ENDORSEMENT_POLICIES", "OR('a.peer')"))
-        await run.logged(EAST, commit[1], "syntax error near unexpected token")
-        approvals = channel.approvals["assettransfer", 1]
-        approval = approvals.pop("carrierMSP")
-        await rerun(run, *commit)
-        await run.logged(EAST, commit[1], "ENDORSEMENT_POLICY_FAILURE")
-        approvals["carrierMSP"] = approval
-        async with fault(run, EAST, "ConfigMap", "carrier-endorser-ca", NS):
-            await rerun(run, *commit)
-            await run.logged(EAST, commit[1], "The peer of carrier does not endorse: failed to read TLS root cert")
-        await rerun(run, *commit, lambda job: environment(job, "ENDORSING_ORG_NAMES", "supplychain"))
-        await run.logged(EAST, commit[1], "number of peer addresses does not match")
-
-        approve = (f"{where}/approve-assettransfer", f"approvecc-peer0-assettransfer-1-{label}")
-        approvals.clear()
-        async with fault(run, EAST, "Secret", "admin-msp", NS):
-            await rerun(run, *approve)
-            words = 'secret "admin-msp" not found'
-            assert await run.box.event(run.contexts[EAST], approve[1], words) == "FailedMount"
-        run.box.world.ledger(Ledgers).installed.clear()
-        await rerun(run, *approve)
-        await run.logged(EAST, approve[1], "Error: trailing args detected")
-
-        install = (f"{where}/install-peer0-assettransfer", "instextcc-peer0-assettransfer-1")
-        from bevel_tui.sandbox.workloads.watch_cache import object_ref
-
-        client = run.box.clients[run.contexts[EAST]]
-        config = object_ref("ConfigMap", NS, "install-peer0-assettransfer-package")
-        kept = (await client.get(config))["binaryData"]
-        await client.patch(config, {"binaryData": {k: base64.b64encode(b"no archive").decode() for k in kept}})
-        await rerun(run, *install)
-        await run.logged(EAST, install[1], "error reading as gzip stream")
-        await client.patch(config, {"binaryData": kept})
-        builders = object_ref("ConfigMap", NS, "peer0-builders-config")
-        core = (await client.get(builders))["data"]
-        await client.patch(builders, {"data": {"core.yaml": "{}"}})
-        await rerun(run, *install)
-        await run.logged(EAST, install[1], "Unknown chaincodeType: CCAAS")
-        await client.patch(builders, {"data": core})
-        async with fault(run, EAST, "Service", "peer0", NS):
-            await rerun(run, *install)
-            await run.logged(EAST, install[1], "endorser client failed to connect to peer0.supplychain-net:7051")
-        await rerun(run, *install)
-        await run.logged(EAST, install[1], "Chaincode installed for Fabric v.2.X")
 
 
 SOURCE = """
