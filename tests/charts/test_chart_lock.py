@@ -1,4 +1,4 @@
-"""Without Bevel's charts: today's patches are those that `tools/render_charts.py` has rendered and checked."""
+"""Check that the chart patches are those that `tools/render_charts.py` last rendered. Bevel's charts are not needed."""
 
 from __future__ import annotations
 

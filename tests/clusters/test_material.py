@@ -86,7 +86,7 @@ def test_private_keys_never_leave_whatever_the_list_says(private: str, kind: str
         assert "MHcCAQEE" not in str(refused.value)
 
 
-def test_what_its_maker_calls_private_is_refused_by_name() -> None:
+def test_handoff_of_a_key_declared_private_is_refused_even_if_its_value_looks_harmless() -> None:
     with pytest.raises(BevelError, match="declares it private"):
         extract(handoff("Secret", key="nodekey"), source("Secret", nodekey=b64("harmless")), private=("nodekey",))
 

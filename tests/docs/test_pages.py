@@ -10,6 +10,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.network.fatal_losses import find_critical_clusters
 from bevel_tui.network.load import parse
+from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import PLATFORMS
 from tests.docs.pages import PAGES, ROOT
 
@@ -21,12 +22,12 @@ def test_links_resolve(page: Path) -> None:
         if re.match(r"[a-z]+:", target):
             continue
         path, _, anchor = target.partition("#")
-        there = (page.parent / path) if path else page
-        assert there.exists(), f"{page.name}: {target}"
-        if anchor and there.suffix == ".md":
-            headings = re.findall(r"^#+ (.*)$", there.read_text(encoding="utf-8"), flags=re.MULTILINE)
+        target_file = (page.parent / path) if path else page
+        assert target_file.exists(), f"{page.name}: {target}"
+        if anchor and target_file.suffix == ".md":
+            headings = re.findall(r"^#+ (.*)$", target_file.read_text(encoding="utf-8"), flags=re.MULTILINE)
             anchors = {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
-            explicit = set(re.findall(r'<a (?:id|name)="([^"]+)"', there.read_text(encoding="utf-8")))
+            explicit = set(re.findall(r'<a (?:id|name)="([^"]+)"', target_file.read_text(encoding="utf-8")))
             assert anchor in anchors | explicit, f"{page.name}: {target}"
 
 
@@ -45,13 +46,20 @@ def test_every_page_is_reachable_from_the_readme() -> None:
     assert [str(page.relative_to(ROOT)) for page in PAGES if page not in seen] == []
 
 
-def test_the_preset_in_the_readme_can_be_planned_and_survives_the_loss_of_a_cluster() -> None:
+def parse_readme_preset() -> Network:
     (preset,) = re.findall(r"```yaml\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), flags=re.DOTALL)
-    assert {step.cluster for step in api.plan(parse(preset)).steps} == {"east", "west", "north"}
-    assert find_critical_clusters(parse(preset)) == {}
+    return parse(preset)
 
 
-def test_the_readme_and_the_wizard_agree_about_ledgers() -> None:
+def test_the_preset_in_the_readme_can_be_planned() -> None:
+    assert {step.cluster for step in api.plan(parse_readme_preset()).steps} == {"east", "west", "north"}
+
+
+def test_the_network_in_the_readme_survives_the_loss_of_any_cluster() -> None:
+    assert find_critical_clusters(parse_readme_preset()) == {}
+
+
+def test_ledger_table_in_the_readme_matches_the_platform_registry() -> None:
     readme = (ROOT / "README.md").read_text(encoding="utf-8")
     rows = [f"| {record.title} | {record.tried_on} | {record.maintenance} |" for record in PLATFORMS.values()]
     assert [row for row in rows if row not in readme] == []

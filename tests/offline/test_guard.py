@@ -21,14 +21,15 @@ from tests.offline.attempts import take_attempts
         ("socket.connect", None, ("192.0.2.1", 443)),
         ("socket.sendto", None, ("2001:db8::1", 53, 0, 0)),
     ],
+    ids=lambda event: event[0],
 )
-def test_other_machines_are_refused_and_recorded(event: tuple) -> None:
+def test_traffic_to_other_machines_is_refused_and_recorded(event: tuple) -> None:
     with pytest.raises(OSError, match=r"unreachable|not known"):
         sys.audit(*event)
     assert [attempt.split()[0] for attempt in take_attempts()] == [event[0]]
 
 
-def test_invalid_names_fail_without_a_record() -> None:
+def test_lookup_in_the_invalid_domain_fails_without_being_recorded() -> None:
     with pytest.raises(socket.gaierror):
         sys.audit("socket.getaddrinfo", "east.invalid", 443, 0, 0, 0)
     assert take_attempts() == []

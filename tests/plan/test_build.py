@@ -1,4 +1,4 @@
-"""What the builder adds to the steps of platforms and gateways: lanes, barriers, checks, refusals."""
+"""What the plan builder adds to the steps of platforms and gateways: lanes, barriers, checks and validation."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from bevel_tui.records.steps import (
 from tests.network.documents import BESU, change
 
 
-def network(**more: Any) -> Network:
+def make_network(**more: Any) -> Network:
     document = {
         "apiVersion": "bevel-tui/v1",
         "kind": "Network",
@@ -51,7 +51,7 @@ TWO_CLUSTERS: dict[str, Any] = {
 }
 
 
-def release(name: str, *needs: str, lane: str | None = None, cluster: str = "east") -> ReleaseStep:
+def make_release(name: str, *needs: str, lane: str | None = None, cluster: str = "east") -> ReleaseStep:
     return ReleaseStep(
         id=name, cluster=cluster, namespace="ns", needs=needs, release=name, chart="x", chart_version="1", lane=lane
     )
@@ -61,45 +61,50 @@ def release(name: str, *needs: str, lane: str | None = None, cluster: str = "eas
 
 
 def test_releases_of_one_lane_run_in_their_declared_order() -> None:
-    declared = [release(f"v{i}", lane="peers") for i in (1, 2, 10)] + [release("free")]
+    declared = [make_release(f"v{i}", lane="peers") for i in (1, 2, 10)] + [make_release("free")]
     assert {s.id: s.needs for s in order_lanes(declared)} == {"v1": (), "v2": ("v1",), "v10": ("v2",), "free": ()}
 
 
 def test_lane_order_respects_needs_without_cycles() -> None:
-    declared = [release("a", "b", lane="l"), release("b", lane="l"), release("c", lane="l")]
+    declared = [make_release("a", "b", lane="l"), make_release("b", lane="l"), make_release("c", lane="l")]
     serial = order_lanes(declared)
     assert [s.id for s in sort_steps(serial)] == ["b", "a", "c"]
     assert {s.id: s.needs for s in serial} == {"b": (), "a": ("b",), "c": ("a",)}
 
 
 def test_lanes_do_not_wait_for_one_another() -> None:
-    declared = [release("a1", lane="a"), release("b1", lane="b"), release("a2", lane="a"), release("b2", lane="b")]
+    declared = [
+        make_release("a1", lane="a"),
+        make_release("b1", lane="b"),
+        make_release("a2", lane="a"),
+        make_release("b2", lane="b"),
+    ]
     assert {s.id: s.needs for s in order_lanes(declared)} == {"a1": (), "b1": (), "a2": ("a1",), "b2": ("b1",)}
 
 
 # ---------------------------------------------------------------- barriers
 
 
-def test_needs_on_a_gateway_that_is_not_installed_fall_away() -> None:
-    steps: list[Step] = [release("a", "east/crds", "east/gateway", "east/address", "east/dns")]
-    assert without_empty_barriers(network(), steps)[0].needs == ()
+def test_dependencies_on_unplanned_gateway_steps_are_dropped() -> None:
+    steps: list[Step] = [make_release("a", "east/crds", "east/gateway", "east/address", "east/dns")]
+    assert without_empty_barriers(make_network(), steps)[0].needs == ()
 
 
-def test_needs_on_a_gateway_that_is_there_stay() -> None:
-    steps: list[Step] = [release("east/crds"), release("a", "east/crds", "east/dns")]
-    assert without_empty_barriers(network(), steps)[1].needs == ("east/crds",)
+def test_dependencies_on_planned_gateway_steps_are_kept() -> None:
+    steps: list[Step] = [make_release("east/crds"), make_release("a", "east/crds", "east/dns")]
+    assert without_empty_barriers(make_network(), steps)[1].needs == ("east/crds",)
 
 
-def test_need_on_an_unknown_cluster_is_an_error() -> None:
-    steps: list[Step] = [release("a", "south/dns")]
+def test_dependency_on_an_unknown_cluster_is_an_error() -> None:
+    steps: list[Step] = [make_release("a", "south/dns")]
     with pytest.raises(PlanError, match="south/dns"):
-        sort_steps(without_empty_barriers(network(), steps))
+        sort_steps(without_empty_barriers(make_network(), steps))
 
 
 # ---------------------------------------------------------------- checks
 
 
-def endpoint(name: str, cluster: str = "east") -> Endpoint:
+def make_endpoint(name: str, cluster: str = "east") -> Endpoint:
     return Endpoint(name, cluster, "supplychain", "r", f"{name}.{cluster}.example.com", 80, "http", "json-rpc", "s.n:1")
 
 
@@ -109,43 +114,43 @@ def test_check_waits_for_all_releases_of_its_cluster_only() -> None:
     )
     steps: list[Step] = [
         NamespaceStep(id="ns", cluster="east", namespace="ns"),
-        release("a", "ns"),
-        release("b", "a"),
-        release("c", "a"),
+        make_release("a", "ns"),
+        make_release("b", "a"),
+        make_release("c", "a"),
         handoff,
-        release("w", "h", cluster="west"),
+        make_release("w", "h", cluster="west"),
     ]
-    own = {"east": [endpoint("e")], "west": [endpoint("w", "west")]}
-    found = plan_checks(network(**TWO_CLUSTERS), steps, own)
-    assert [(c.id, c.needs) for c in found] == [("east/check", ("b", "c")), ("west/check", ("w",))]
+    endpoints = {"east": [make_endpoint("e")], "west": [make_endpoint("w", "west")]}
+    checks = plan_checks(make_network(**TWO_CLUSTERS), steps, endpoints)
+    assert [(c.id, c.needs) for c in checks] == [("east/check", ("b", "c")), ("west/check", ("w",))]
 
 
 def test_a_cluster_without_endpoints_has_nothing_to_check() -> None:
-    assert plan_checks(network(), [release("a")], {"east": []}) == []
+    assert plan_checks(make_network(), [make_release("a")], {"east": []}) == []
 
 
-def test_each_cluster_is_checked_as_soon_as_it_stands() -> None:
-    plan = build(network(**TWO_CLUSTERS))
-    before = ancestors(plan, "east/check")
-    assert {"east/dns", "east/supplychain-bes/member-supplychain-1"} <= before
-    assert not any(name.startswith("west/") for name in before)
+def test_check_of_a_cluster_does_not_wait_for_other_clusters() -> None:
+    plan = build(make_network(**TWO_CLUSTERS))
+    dependencies = list_ancestors(plan, "east/check")
+    assert {"east/dns", "east/supplychain-bes/member-supplychain-1"} <= dependencies
+    assert not any(name.startswith("west/") for name in dependencies)
 
 
-def ancestors(plan: Any, name: str) -> set[str]:
-    found: set[str] = set()
+def list_ancestors(plan: Any, name: str) -> set[str]:
+    ancestors: set[str] = set()
     waiting = [name]
     while waiting:
-        new = set(plan.step(waiting.pop()).needs) - found
-        found |= new
+        new = set(plan.step(waiting.pop()).needs) - ancestors
+        ancestors |= new
         waiting += new
-    return found
+    return ancestors
 
 
 # ---------------------------------------------------------------- whole plans
 
 
-def test_besu_in_one_cluster() -> None:
-    plan = build(network())
+def test_besu_plan_for_one_cluster_has_the_expected_steps_in_order() -> None:
+    plan = build(make_network())
     assert plan.network_name == "n"
     assert plan.platform == "besu"
     kinds = {kind: sum(s.kind == kind for s in plan.steps) for kind in ("namespace", "release", "address", "dns")}
@@ -158,15 +163,15 @@ def test_besu_in_one_cluster() -> None:
     assert plan.critical_path()[-1] == "east/check"
 
 
-def test_organizations_of_different_clusters_wait_for_nothing_but_handoffs() -> None:
-    plan = build(network(**TWO_CLUSTERS))
+def test_only_handoffs_create_dependencies_between_clusters() -> None:
+    plan = build(make_network(**TWO_CLUSTERS))
     for item in plan.steps:
         crossing = [n for n in item.needs if plan.step(n).cluster != item.cluster]
         assert all(plan.step(n).kind == "handoff" for n in crossing), item.id
 
 
 def test_gateway_opens_exactly_the_ports_of_its_endpoints() -> None:
-    plan = build(network(**TWO_CLUSTERS))
+    plan = build(make_network(**TWO_CLUSTERS))
     for cluster in ("east", "west"):
         address = plan.step(f"{cluster}/address")
         assert isinstance(address, AddressStep)
@@ -176,8 +181,8 @@ def test_gateway_opens_exactly_the_ports_of_its_endpoints() -> None:
         assert set(dns.hosts) == {e.host for e in plan.endpoints if e.cluster == cluster}
 
 
-def test_without_a_gateway_nothing_of_one_is_left() -> None:
-    plan = build(network(gateway={"type": "none"}, clusters=[{"name": "east", "context": "east"}]))
+def test_plan_without_a_gateway_has_no_gateway_steps_or_exposed_endpoints() -> None:
+    plan = build(make_network(gateway={"type": "none"}, clusters=[{"name": "east", "context": "east"}]))
     assert {s.kind for s in plan.steps} == {"namespace", "release", "check"}
     check = plan.step("east/check")
     assert isinstance(check, CheckStep)
@@ -187,8 +192,8 @@ def test_without_a_gateway_nothing_of_one_is_left() -> None:
 
 
 def test_an_existing_gateway_is_used_and_not_installed() -> None:
-    there = {"existing_gateway": {"namespace": "edge", "service": "lb"}}
-    plan = build(network(clusters=[{"name": "east", "context": "east", "domain": "east.example.com", **there}]))
+    existing = {"existing_gateway": {"namespace": "edge", "service": "lb"}}
+    plan = build(make_network(clusters=[{"name": "east", "context": "east", "domain": "east.example.com", **existing}]))
     releases = [s for s in plan.steps if isinstance(s, ReleaseStep)]
     assert {s.namespace for s in releases} == {"supplychain-bes"}
     address = plan.step("east/address")
@@ -199,51 +204,55 @@ def test_an_existing_gateway_is_used_and_not_installed() -> None:
 
 def test_invalid_network_is_refused_with_all_problems() -> None:
     with pytest.raises(BevelError) as caught:
-        build(network(platform={"type": "fabric"}, **{k: v for k, v in TWO_CLUSTERS.items() if k == "clusters"}))
+        build(make_network(platform={"type": "fabric"}, **{k: v for k, v in TWO_CLUSTERS.items() if k == "clusters"}))
     assert caught.value.code is Code.PRESET_INVALID
     assert caught.value.details
     assert any("gateway" in line for line in caught.value.details)
 
 
 def test_each_planned_chart_renders_and_has_a_simulation() -> None:
-    for item in (s for s in build(network()).steps if isinstance(s, ReleaseStep)):
-        assert manifests(item), item.id
-        known = behaviours()[item.chart]
-        assert known.version == item.chart_version
-        rendered = {(m["kind"], m["metadata"]["name"]) for m in manifests(item)}
-        assert rendered == {(e.ref.kind, e.ref.name) for e in item.expects}
+    for step in (s for s in build(make_network()).steps if isinstance(s, ReleaseStep)):
+        assert manifests(step), step.id
+        behaviour = behaviours()[step.chart]
+        assert behaviour.version == step.chart_version
+        rendered = {(m["kind"], m["metadata"]["name"]) for m in manifests(step)}
+        assert rendered == {(e.ref.kind, e.ref.name) for e in step.expects}
 
 
-def test_an_unknown_chart_has_no_manifests() -> None:
+@pytest.mark.parametrize(
+    "step", [make_release("x"), replace(make_release("x"), origin="gateways")], ids=["ledger-chart", "gateway-chart"]
+)
+def test_manifests_of_an_unknown_chart_raise_key_error(step: ReleaseStep) -> None:
     with pytest.raises(KeyError):
-        manifests(release("x"))
-    with pytest.raises(KeyError):
-        manifests(replace(release("x"), origin="gateways"))
+        manifests(step)
 
 
-def test_notes_tell_of_licences() -> None:
-    assert build(network()).notes == ()
-    notes = " ".join(build(network(gateway={"type": "ambassador", "edition": "edge-stack"})).notes)
+def test_default_plan_has_no_notes() -> None:
+    assert build(make_network()).notes == ()
+
+
+def test_edge_stack_plan_notes_that_it_needs_a_licence() -> None:
+    notes = " ".join(build(make_network(gateway={"type": "ambassador", "edition": "edge-stack"})).notes)
     assert "licence" in notes and "Secret edge-stack" in notes
     assert "--gateway-charts" in notes
 
 
-def test_the_benchmarks_network_grows_no_faster_than_its_organizations() -> None:
-    """Counts steps and needs, not time: an edge from everyone to everyone would show here."""
+@pytest.mark.parametrize("platform", ["besu", "fabric"])
+def test_plan_size_grows_linearly_with_the_number_of_organizations(platform: str) -> None:
+    """Counts the steps and dependencies of the benchmark's network, so that the machine's speed does not matter."""
     source = Path(__file__).parents[2] / "benchmarks" / "planning.py"
     spec = importlib.util.spec_from_file_location("planning", source)
     assert spec is not None
     assert spec.loader is not None
     planning = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(planning)
-    for platform in ("besu", "fabric"):
-        small, large = (build(planning.network(platform, size)) for size in (20, 40))
-        edges = [sum(len(s.needs) for s in plan.steps) for plan in (small, large)]
-        assert edges[1] <= 2.2 * edges[0]
-        assert len(large.steps) <= 2.2 * len(small.steps)
+    small, large = (build(planning.network(platform, size)) for size in (20, 40))
+    edges = [sum(len(s.needs) for s in plan.steps) for plan in (small, large)]
+    assert edges[1] <= 2.2 * edges[0]
+    assert len(large.steps) <= 2.2 * len(small.steps)
 
 
-def test_the_preset_decides_the_monitoring_of_an_adopted_organization() -> None:
+def test_preset_fully_controls_only_the_monitoring_release_of_an_adopted_organization() -> None:
     adopted = Network.model_validate(change(BESU, ("organizations.0.state", "existing"), ("monitoring", {})))
     steps = [
         step for step in build(adopted).steps if isinstance(step, ReleaseStep) and step.organization == "supplychain"

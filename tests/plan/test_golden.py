@@ -1,4 +1,4 @@
-"""Whole plans against what is kept beside their presets; `regenerate.py` writes those after a meant change."""
+"""Compare whole plans with the golden files next to their presets. After an intended change, run `regenerate.py`."""
 
 from __future__ import annotations
 
@@ -20,17 +20,17 @@ def case(request: pytest.FixtureRequest) -> Path:
     return path
 
 
-def test_the_plan_is_as_it_was(case: Path) -> None:
-    kept = json.loads(case.with_suffix(".plan.json").read_text())
-    made = json.loads(to_json(build(load(str(case)))))
-    # step by step first: a difference is then shown where it is, not in a document of thousands of lines
-    assert [s["id"] for s in made["steps"]] == [s["id"] for s in kept["steps"]]
-    for new, old in zip(made["steps"], kept["steps"], strict=True):
-        assert new == old, "if this is meant: .venv/bin/python tests/plan/regenerate.py"
-    assert made == kept
+def test_plan_matches_its_golden_file(case: Path) -> None:
+    expected = json.loads(case.with_suffix(".plan.json").read_text())
+    actual = json.loads(to_json(build(load(str(case)))))
+    # Compare each step first, because a diff of the whole plan has thousands of lines.
+    assert [s["id"] for s in actual["steps"]] == [s["id"] for s in expected["steps"]]
+    for new, old in zip(actual["steps"], expected["steps"], strict=True):
+        assert new == old, "if the change is intended, run .venv/bin/python tests/plan/regenerate.py"
+    assert actual == expected
 
 
-def test_the_same_preset_gives_the_same_bytes(case: Path) -> None:
+def test_plan_and_its_output_formats_are_deterministic(case: Path) -> None:
     first, second = build(load(str(case))), build(load(str(case)))
     assert first == second
     for render in (text, to_json, mermaid):

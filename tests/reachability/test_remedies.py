@@ -13,9 +13,11 @@ from bevel_tui.records.steps import CheckStep
 @pytest.mark.parametrize(
     "preset", ["fabric-two-clusters", "substrate-one-cluster", "corda-one-cluster", "indy-one-cluster"]
 )
-def test_logs_are_asked_of_the_endpoints_service(preset: str) -> None:
-    """Charts label their pods differently; a Service selects them in any case."""
+def test_log_command_selects_pods_through_the_endpoints_service(preset: str) -> None:
+    """Each chart labels its pods differently, but its Service always selects them."""
     endpoint = next(e for s in build(load(preset)).steps if isinstance(s, CheckStep) for e in s.endpoints)
-    name, _, space = endpoint.service.partition(":")[0].partition(".")
+    name, _, namespace = endpoint.service.partition(":")[0].partition(".")
     command = Remedies(None, (), 60, "gw/gw", "east").command("answer", endpoint)
-    assert command.for_context("east").render().startswith(f"kubectl --context east -n {space} logs service/{name} ")
+    assert (
+        command.for_context("east").render().startswith(f"kubectl --context east -n {namespace} logs service/{name} ")
+    )

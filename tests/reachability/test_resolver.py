@@ -1,4 +1,7 @@
-"""Authority first, every silence told apart, and no recursive resolver asked before its time."""
+"""The DNS resolver queries authoritative servers first, and distinguishes the ways in which a lookup can fail.
+
+A recursive resolver is only queried for names that exist, because it would cache a negative response.
+"""
 
 from __future__ import annotations
 
@@ -20,43 +23,61 @@ from bevel_tui.tasks import gather_or_stop
 pytestmark = pytest.mark.asyncio
 
 
-def given(server, **more):
-    return Resolver(Dialer(), authorities=(Server.parse(server.where),), timeout=5.0, **more)
+def make_resolver(server, timeout=5.0):
+    return Resolver(Dialer(), authorities=(Server.parse(server.where),), timeout=timeout)
 
 
-async def test_a_wildcard_answers_both_families_with_ttl(name_server):
+async def test_wildcard_lookup_returns_ipv4_and_ipv6_addresses_with_the_lowest_ttl(name_server):
     server = await name_server()
     server.zone("east.test", "* 120 IN A 192.0.2.7\n* 90 IN AAAA 2001:db8::7\n")
-    lookup = await given(server).lookup("rpc.east.test")
+    lookup = await make_resolver(server).lookup("rpc.east.test")
     assert lookup.outcome == "answer"
     assert set(lookup.addresses) == {"192.0.2.7", "2001:db8::7"}
     assert lookup.ttl == 90
     assert lookup.answers[0].authoritative
 
 
-async def test_silences_are_told_apart(name_server):
+@pytest.fixture
+async def east_server(name_server):
+    """An authoritative server whose zone has no address records."""
     server = await name_server()
     server.zone("east.test", "text 60 IN TXT hello\n")
-    resolver = given(server)
-    missing = await resolver.lookup("no.east.test")
-    assert (missing.outcome, missing.negative_ttl) == ("nxdomain", 60)
-    assert (await resolver.lookup("text.east.test")).outcome == "nodata"
-    other = await resolver.lookup("elsewhere.invalid")
-    assert other.outcome == "refused"
-    assert "does not answer queries for this name" in other.answers[0].words
+    return server
 
-    def servfail(query: dns.message.Message) -> bytes:
+
+async def test_unknown_name_is_nxdomain_with_its_negative_ttl(east_server):
+    lookup = await make_resolver(east_server).lookup("no.east.test")
+    assert (lookup.outcome, lookup.negative_ttl) == ("nxdomain", 60)
+
+
+async def test_name_without_addresses_is_nodata(east_server):
+    assert (await make_resolver(east_server).lookup("text.east.test")).outcome == "nodata"
+
+
+async def test_name_outside_the_servers_zones_is_refused(east_server):
+    lookup = await make_resolver(east_server).lookup("elsewhere.invalid")
+    assert lookup.outcome == "refused"
+    assert "does not answer queries for this name" in lookup.answers[0].words
+
+
+async def test_server_failure_is_servfail(east_server):
+    def respond_with_servfail(query: dns.message.Message) -> bytes:
         response = dns.message.make_response(query)
         response.set_rcode(dns.rcode.SERVFAIL)
         return response.to_wire()
 
-    server.misbehave = servfail
-    assert (await resolver.lookup("a.east.test")).outcome == "servfail"
-    server.misbehave = lambda query: None
-    resolver.timeout = 2.0
-    assert (await resolver.lookup("b.east.test")).outcome == "timeout"
-    server.misbehave = lambda query: b"\x00\x01garbage"
-    assert (await resolver.lookup("c.east.test")).outcome in {"invalid", "timeout"}
+    east_server.misbehave = respond_with_servfail
+    assert (await make_resolver(east_server).lookup("a.east.test")).outcome == "servfail"
+
+
+async def test_server_that_does_not_respond_is_a_timeout(east_server):
+    east_server.misbehave = lambda query: None
+    assert (await make_resolver(east_server, timeout=0.5).lookup("b.east.test")).outcome == "timeout"
+
+
+async def test_malformed_response_is_invalid_or_a_timeout(east_server):
+    east_server.misbehave = lambda query: b"\x00\x01garbage"
+    assert (await make_resolver(east_server, timeout=2.0).lookup("c.east.test")).outcome in {"invalid", "timeout"}
 
 
 async def test_a_closed_port_is_a_refused_connection():
@@ -69,44 +90,44 @@ async def test_a_closed_port_is_a_refused_connection():
     assert lookup.answers[0].words == "refused (connection refused)"
 
 
-async def test_a_truncated_answer_is_asked_for_again_over_tcp(name_server):
+async def test_truncated_response_is_retried_over_tcp(name_server):
     server = await name_server(truncate=True)
     server.zone("east.test", "* 60 IN A 192.0.2.7\n")
-    lookup = await given(server).lookup("rpc.east.test")
+    lookup = await make_resolver(server).lookup("rpc.east.test")
     assert lookup.addresses == ("192.0.2.7",)
     assert lookup.answers[0].transport == "tcp"
     assert {"udp", "tcp"} == {transport for *_, transport in server.asked}
 
 
-async def test_alias_is_resolved_at_the_servers_of_its_zone(name_server):
+async def test_cname_target_is_resolved_at_the_servers_of_its_zone(name_server):
     server = await name_server()
     server.zone("east.test", "* 60 IN CNAME lb-1.elb.cloud.test.\n")
     server.zone("cloud.test", "lb-1.elb 30 IN A 192.0.2.9\n")
-    lookup = await given(server).lookup("rpc.east.test")
+    lookup = await make_resolver(server).lookup("rpc.east.test")
     assert lookup.outcome == "answer"
     assert lookup.chain == ("lb-1.elb.cloud.test",)
     assert lookup.addresses == ("192.0.2.9",)
     assert lookup.ttl == 30
 
 
-async def test_an_alias_to_nothing_is_no_answer(name_server):
+async def test_dangling_cname_is_nxdomain(name_server):
     server = await name_server()
     server.zone("east.test", "* 60 IN CNAME gone.cloud.test.\n")
     server.zone("cloud.test", "")
-    lookup = await given(server).lookup("rpc.east.test")
+    lookup = await make_resolver(server).lookup("rpc.east.test")
     assert lookup.outcome == "nxdomain"
     assert lookup.chain == ("gone.cloud.test",)
 
 
-async def test_an_alias_loop_ends(name_server):
+async def test_cname_loop_ends_without_addresses(name_server):
     server = await name_server()
     server.zone("east.test", "a 60 IN CNAME b.west.test.\n")
     server.zone("west.test", "b 60 IN CNAME a.east.test.\n")
-    lookup = await given(server).lookup("a.east.test")
+    lookup = await make_resolver(server).lookup("a.east.test")
     assert lookup.outcome != "answer" or not lookup.addresses
 
 
-async def test_dns_goes_through_the_dialer_map(name_server):
+async def test_queries_use_the_dialers_address_map(name_server):
     server = await name_server()
     server.zone("east.test", "* 60 IN A 192.0.2.7\n")
     resolver = Resolver(Dialer({"192.0.2.53:53": server.where}), authorities=(Server("192.0.2.53"),))
@@ -114,8 +135,8 @@ async def test_dns_goes_through_the_dialer_map(name_server):
 
 
 @contextlib.asynccontextmanager
-async def hierarchy(name_server):
-    """A resolver of this machine, a TLD, a registered zone on two servers: all on port 53 of documentation addresses."""
+async def start_dns_hierarchy(name_server):
+    """Start a recursive resolver, a TLD and a zone on two servers. The dialer maps their addresses to loopback."""
     recursive = await name_server(recursive=True)
     tld, one, two = await name_server(), await name_server(), await name_server()
     recursive.zone("test", "ns1 300 IN A 192.0.2.1\n")
@@ -133,7 +154,7 @@ async def hierarchy(name_server):
 
 
 async def test_zone_and_servers_are_found_through_delegations(name_server):
-    async with hierarchy(name_server) as (resolver, recursive, _, one, two):
+    async with start_dns_hierarchy(name_server) as (resolver, recursive, _, one, two):
         zone = await resolver.zone("rpc.east.example.test")
         assert zone.name == "example.test"
         assert {server.name for server in zone.servers} == {"a.example.test", "b.hosting.test"}
@@ -142,13 +163,13 @@ async def test_zone_and_servers_are_found_through_delegations(name_server):
         assert len(lookup.answers) == 2
         assert "rpc.east.example.test" in one.names()
         assert "rpc.east.example.test" in two.names()
-        # politeness: the resolver was asked for the TLD and for a name server, never for ours
+        # The recursive resolver is queried for the TLD and the name servers, but never for the host itself.
         names = {name for name in recursive.names() if not name.startswith("bevel-tui-")}
         assert names == {"test", "ns1.test", "b.hosting.test"}
 
 
-async def test_recursive_resolvers_are_asked_only_for_existing_names(name_server):
-    async with hierarchy(name_server) as (resolver, recursive, _, one, two):
+async def test_recursive_resolvers_are_queried_only_once_the_name_exists(name_server):
+    async with start_dns_hierarchy(name_server) as (resolver, recursive, _, one, two):
         lookup = await resolver.lookup("rpc.east.example.test")
         with pytest.raises(ValueError, match="no recursive resolver"):
             await resolver.query_resolvers(lookup)
@@ -158,13 +179,13 @@ async def test_recursive_resolvers_are_asked_only_for_existing_names(name_server
         recursive.zone("example.test", "*.east 60 IN A 192.0.2.7\n")
         lookup = await resolver.lookup("rpc.east.example.test")
         assert lookup.outcome == "answer"
-        (here,) = await resolver.query_resolvers(lookup)
-        assert here.addresses == ("192.0.2.7",)
+        (recursive_answer,) = await resolver.query_resolvers(lookup)
+        assert recursive_answer.addresses == ("192.0.2.7",)
         assert "rpc.east.example.test" in recursive.names()
 
 
-async def test_a_delegation_made_later_is_noticed(name_server):
-    async with hierarchy(name_server) as (resolver, _, _, one, two):
+async def test_delegation_added_after_a_lookup_is_followed(name_server):
+    async with start_dns_hierarchy(name_server) as (resolver, _, _, one, two):
         assert (await resolver.lookup("rpc.east.example.test")).outcome == "nxdomain"
         child = await name_server()
         child.zone("east.example.test", "* 60 IN A 192.0.2.7\n")
@@ -175,16 +196,16 @@ async def test_a_delegation_made_later_is_noticed(name_server):
         assert (lookup.zone.name, lookup.addresses) == ("east.example.test", ("192.0.2.7",))
 
 
-async def test_authorities_that_disagree_say_so(name_server):
-    async with hierarchy(name_server) as (resolver, _, _, one, _two):
+async def test_disagreement_between_authoritative_servers_is_reported(name_server):
+    async with start_dns_hierarchy(name_server) as (resolver, _, _, one, _two):
         one.zone("example.test", "*.east 60 IN A 192.0.2.7\n")
         lookup = await resolver.lookup("rpc.east.example.test")
         assert lookup.outcome == "disagree"
         assert {answer.outcome for answer in lookup.answers} == {"answer", "nxdomain"}
 
 
-async def test_a_dead_authority_does_not_hide_the_living_one(name_server):
-    async with hierarchy(name_server) as (resolver, _, _, one, two):
+async def test_lookup_succeeds_if_one_of_two_authoritative_servers_times_out(name_server):
+    async with start_dns_hierarchy(name_server) as (resolver, _, _, one, two):
         resolver.timeout = 2.0
         one.zone("example.test", "*.east 60 IN A 192.0.2.7\n")
         two.misbehave = lambda query: None
@@ -193,7 +214,7 @@ async def test_a_dead_authority_does_not_hide_the_living_one(name_server):
         assert {answer.outcome for answer in lookup.answers} == {"answer", "timeout"}
 
 
-async def test_a_company_resolver_that_holds_the_zone_is_its_authority(name_server):
+async def test_internal_resolver_that_hosts_the_zone_is_queried_as_its_authority(name_server):
     company = await name_server()
     company.zone("corp.internal", "*.east 60 IN A 192.0.2.7\n")
     resolver = Resolver(Dialer(), recursive=(Server.parse(company.where),), timeout=5.0)
@@ -202,7 +223,7 @@ async def test_a_company_resolver_that_holds_the_zone_is_its_authority(name_serv
     assert not any(recursion for name, _, recursion, _ in company.asked if name.endswith("corp.internal"))
 
 
-async def test_without_an_authority_the_wildcard_is_asked_first(name_server):
+async def test_without_an_authority_a_name_is_queried_recursively_only_if_its_wildcard_exists(name_server):
     recursive = await name_server(recursive=True)
     recursive.zone("example.test", "*.east 60 IN A 192.0.2.7\n")
     resolver = Resolver(Dialer(), recursive=(Server.parse(recursive.where),), timeout=5.0)
@@ -211,24 +232,33 @@ async def test_without_an_authority_the_wildcard_is_asked_first(name_server):
     assert not any(name == "rpc.west.example.test" and recursion for name, _, recursion, _ in recursive.asked)
 
 
-async def test_servers_are_written_with_and_without_port():
-    assert Server.parse("192.0.2.1") == Server("192.0.2.1", 53)
-    assert Server.parse("127.0.0.1:5353").label == "127.0.0.1:5353"
-    assert Server.parse("[2001:db8::1]:54").label == "[2001:db8::1]:54"
-    assert Server.parse("2001:db8::1") == Server("2001:db8::1", 53)
-    for wrong in ("localhost", "192.0.2.1:0", "192.0.2.1:http", ""):
-        with pytest.raises(ValueError, match=r".*"):
-            Server.parse(wrong)
+@pytest.mark.parametrize("address", ["192.0.2.1", "2001:db8::1"])
+async def test_server_address_defaults_to_port_53(address):
+    assert Server.parse(address) == Server(address, 53)
 
 
-async def test_silent_servers_are_ignored_if_others_answer():
+@pytest.mark.parametrize("address", ["127.0.0.1:5353", "[2001:db8::1]:54"])
+async def test_server_address_keeps_its_port(address):
+    assert Server.parse(address).label == address
+
+
+@pytest.mark.parametrize("address", ["localhost", "192.0.2.1:0", "192.0.2.1:http", pytest.param("", id="empty")])
+async def test_invalid_server_address_is_rejected(address):
+    with pytest.raises(ValueError, match=r".*"):
+        Server.parse(address)
+
+
+async def test_timeout_is_ignored_if_another_server_responds():
     one, two = Server("192.0.2.1"), Server("192.0.2.2")
     answers = (Answer(one, "a.test", "timeout"), Answer(two, "a.test", "nxdomain", negative_ttl=60))
     assert merge_answers("a.test", Zone("test", (one, two)), answers).outcome == "nxdomain"
+
+
+async def test_zone_without_servers_has_no_authority():
     assert merge_answers("a.test", Zone("test", ()), ()).outcome == "no-authority"
 
 
-async def test_the_system_has_resolvers_or_none():
+async def test_system_resolvers_use_port_53():
     assert all(server.port == 53 for server in system_servers())
 
 
@@ -236,11 +266,15 @@ async def test_choose_lists_each_resolver_once(monkeypatch):
     monkeypatch.setattr("bevel_tui.reachability.dns.resolver.system_servers", lambda: (Server("192.0.2.1"),))
     chosen = Resolver.choose(Dialer(), resolvers=("192.0.2.1", "192.0.2.2:5353"))
     assert [server.label for server in chosen.recursive] == ["192.0.2.1", "192.0.2.2:5353"]
+
+
+async def test_choose_uses_the_given_authority(monkeypatch):
+    monkeypatch.setattr("bevel_tui.reachability.dns.resolver.system_servers", lambda: (Server("192.0.2.1"),))
     assert Resolver.choose(Dialer(), authority="127.0.0.1:5353").authorities == (Server("127.0.0.1", 5353),)
 
 
 async def test_the_checks_resolve_a_host_once_however_many_endpoints_it_has(name_server):
-    async with hierarchy(name_server) as (resolver, recursive, _, one, two):
+    async with start_dns_hierarchy(name_server) as (resolver, recursive, _, one, two):
         for server in (one, two, recursive):
             server.zone("example.test", "*.east 60 IN A 192.0.2.7\n")
         remedies = Remedies("east.example.test", ("192.0.2.7",), 300, "edge/gate", None)
@@ -255,14 +289,14 @@ async def test_the_checks_resolve_a_host_once_however_many_endpoints_it_has(name
 
 
 async def test_a_child_zone_on_its_parents_servers_is_found_after_the_parent(name_server):
-    async with hierarchy(name_server) as (resolver, _, _, one, two):
+    async with start_dns_hierarchy(name_server) as (resolver, _, _, one, two):
         for server in (one, two):
             server.zone("east.example.test", "* 60 IN A 192.0.2.7\n")
         assert (await resolver.lookup("www.example.test")).zone.name == "example.test"
         assert (await resolver.lookup("rpc.east.example.test")).zone.name == "east.example.test"
 
 
-async def test_names_do_not_take_turns_waiting_for_a_failing_resolver(name_server):
+async def test_waiting_zone_searches_run_concurrently_after_the_first_one_fails(name_server):
     recursive = await name_server(recursive=True)
     resolver = Resolver(Dialer(), recursive=(Server.parse(recursive.where),), timeout=5.0)
     zones = await gather_or_stop(*(resolver.zone(f"node-{number}.example.test") for number in range(4)))

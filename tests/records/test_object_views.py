@@ -6,7 +6,14 @@ from bevel_tui.records.objects import JsonView, KubeEvent, KubeObject, Pod, Work
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 
-@pytest.mark.parametrize("json", [None, {}, {"metadata": None, "spec": None, "status": "Failure"}])
+@pytest.mark.parametrize(
+    "json",
+    [
+        pytest.param(None, id="no-object"),
+        pytest.param({}, id="empty-object"),
+        pytest.param({"metadata": None, "spec": None, "status": "Failure"}, id="null-fields"),
+    ],
+)
 def test_missing_and_null_fields_read_as_empty(json):
     pod = Pod(json)
     assert (pod.name, pod.namespace, pod.labels, pod.all_statuses, pod.created_at) == ("", None, {}, (), None)
@@ -25,13 +32,16 @@ def test_zero_differs_from_a_missing_number():
     assert JsonView({"port": 0}).text("port") == "0"
 
 
-def test_the_controller_is_the_owner():
+def test_owner_is_the_reference_marked_as_controller():
     owners = [{"kind": "ConfigMap", "name": "a"}, {"kind": "Job", "name": "b", "controller": True}]
     assert Pod({"metadata": {"ownerReferences": owners}}).owner.name == "b"
-    assert Pod({"metadata": {"ownerReferences": owners[:1]}}).owner.name == "a"
 
 
-def test_a_series_outweighs_the_fields_of_its_event():
+def test_owner_falls_back_to_a_reference_that_is_not_a_controller():
+    assert Pod({"metadata": {"ownerReferences": [{"kind": "ConfigMap", "name": "a"}]}}).owner.name == "a"
+
+
+def test_event_series_overrides_the_count_and_last_timestamp():
     series = {"count": 7, "lastObservedTime": "1970-01-01T00:01:00Z"}
     event = KubeEvent({"count": 2, "lastTimestamp": "1970-01-01T00:00:10Z", "series": series})
     assert (event.count, event.last_seen_at) == (7, 60)

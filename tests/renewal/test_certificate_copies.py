@@ -1,4 +1,4 @@
-"""Copies of a renewed certificate in objects that a GitOps program applies."""
+"""Replacing the copies of a renewed certificate, including those in objects that a GitOps controller manages."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bevel_tui.renewal.certificate_copies import replace_copies
 from bevel_tui.sandbox.ledger_certificates import self_signed
 
 
-class Namespace:
+class FakeClient:
     def __init__(self, *objects: Any) -> None:
         self.objects, self.changes = objects, {}
 
@@ -22,13 +22,13 @@ class Namespace:
         return {}
 
 
-async def test_objects_from_git_are_named_for_the_operator() -> None:
+async def test_all_copies_are_replaced_and_those_managed_by_flux_are_reported() -> None:
     (old, _), (new, _) = self_signed("ca"), self_signed("ca")
     meta = {"namespace": "mill-net"}
     own = {"metadata": {**meta, "name": "own"}, "data": {"ca": old.decode()}}
     flux = {"metadata": {**meta, "name": "flux", "labels": {FLUX_NAME: "peer0"}}, "data": {"ca": old.decode()}}
     other = {"metadata": {**meta, "name": "other", "labels": {FLUX_NAME: "peer0"}}, "data": {"ca": "text"}}
-    client = Namespace(own, flux, other)
-    access = ConnectedCluster("east", "east", None, client)  # type: ignore[arg-type]
-    assert await replace_copies(access, "mill-net", ["ConfigMap"], old, new) == ("ConfigMap mill-net/flux",)
+    client = FakeClient(own, flux, other)
+    cluster = ConnectedCluster("east", "east", None, client)  # type: ignore[arg-type]
+    assert await replace_copies(cluster, "mill-net", ["ConfigMap"], old, new) == ("ConfigMap mill-net/flux",)
     assert client.changes == {"own": {"ca": new.decode()}, "flux": {"ca": new.decode()}}

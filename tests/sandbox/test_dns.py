@@ -1,4 +1,4 @@
-"""The name server over real sockets, asked with dnspython."""
+"""The sandbox's name server, queried with dnspython over loopback sockets."""
 
 from __future__ import annotations
 
@@ -10,6 +10,9 @@ import dns.message
 import dns.rcode
 import pytest
 
+from bevel_tui.reachability.dns.updates import UpdateError, Updater
+from bevel_tui.reachability.dns_records import records
+from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.sandbox.name_server import NameServer
 
 
@@ -22,7 +25,7 @@ async def server() -> AsyncIterator[NameServer]:
     await names.stop()
 
 
-async def ask(
+async def send_query(
     server: NameServer, name: str, rdtype: str = "A", *, tcp: bool = False, edns: int = 0
 ) -> dns.message.Message:
     query = dns.message.make_query(name, rdtype, use_edns=edns if edns >= 0 else False, payload=1232)
@@ -31,92 +34,113 @@ async def ask(
     return await send(query, host, port=int(port), timeout=2)
 
 
-def values(message: dns.message.Message) -> set[str]:
+def list_records(message: dns.message.Message) -> set[str]:
     return {str(item) for rrset in message.answer for item in rrset}
 
 
-async def test_denials_carry_the_soa(server: NameServer) -> None:
-    reply = await ask(server, "nothing.east.example.com")
+async def test_unknown_name_gets_an_authoritative_nxdomain_with_the_soa(server: NameServer) -> None:
+    reply = await send_query(server, "nothing.east.example.com")
     assert reply.rcode() == dns.rcode.NXDOMAIN
     assert reply.flags & dns.flags.AA
     assert [r.rdtype.name for r in reply.authority] == ["SOA"]
-    apex = await ask(server, "east.example.com")
-    assert apex.rcode() == dns.rcode.NOERROR and not apex.answer
-    assert [r.rdtype.name for r in apex.authority] == ["SOA"]
 
 
-async def test_outside_its_zones_it_refuses(server: NameServer) -> None:
-    assert (await ask(server, "example.org")).rcode() == dns.rcode.REFUSED
+async def test_missing_record_type_gets_an_empty_answer_with_the_soa(server: NameServer) -> None:
+    reply = await send_query(server, "east.example.com")
+    assert reply.rcode() == dns.rcode.NOERROR and not reply.answer
+    assert [r.rdtype.name for r in reply.authority] == ["SOA"]
 
 
-async def test_soa_and_ns_of_the_apex(server: NameServer) -> None:
-    assert "ns1.bevel-tui.sandbox." in values(await ask(server, "east.example.com", "NS"))
-    assert (await ask(server, "east.example.com", "SOA")).answer
+async def test_query_outside_the_zones_is_refused(server: NameServer) -> None:
+    assert (await send_query(server, "example.org")).rcode() == dns.rcode.REFUSED
 
 
-async def test_wildcards_as_rfc_4592(server: NameServer) -> None:
+async def test_zone_apex_has_soa_and_ns_records(server: NameServer) -> None:
+    assert "ns1.bevel-tui.sandbox." in list_records(await send_query(server, "east.example.com", "NS"))
+    assert (await send_query(server, "east.example.com", "SOA")).answer
+
+
+@pytest.fixture
+def wildcard_server(server: NameServer) -> NameServer:
+    """A zone with a wildcard and an empty non-terminal, `sub`. RFC 4592 defines the expected responses."""
     server.add("*.east.example.com", "A", "127.101.1.1")
     server.add("host.sub.east.example.com", "A", "127.101.1.9")
-    assert values(await ask(server, "a.b.c.east.example.com")) == {"127.101.1.1"}
-    assert values(await ask(server, "Ca.Org-Net.east.example.com")) == {"127.101.1.1"}
-    # an existing name, even an empty one, hides the wildcard; the wildcard does not reach below it
-    empty = await ask(server, "sub.east.example.com")
-    assert empty.rcode() == dns.rcode.NOERROR and not empty.answer
-    assert (await ask(server, "other.sub.east.example.com")).rcode() == dns.rcode.NXDOMAIN
-    # the wildcard exists, but holds no such type
-    assert (await ask(server, "x.east.example.com", "AAAA")).rcode() == dns.rcode.NOERROR
+    return server
 
 
-async def test_aliases_are_followed(server: NameServer) -> None:
+@pytest.mark.parametrize("name", ["a.b.c.east.example.com", "Ca.Org-Net.east.example.com"])
+async def test_wildcard_matches_names_of_any_depth_and_case(wildcard_server: NameServer, name: str) -> None:
+    assert list_records(await send_query(wildcard_server, name)) == {"127.101.1.1"}
+
+
+async def test_wildcard_does_not_match_an_existing_name_without_records(wildcard_server: NameServer) -> None:
+    reply = await send_query(wildcard_server, "sub.east.example.com")
+    assert reply.rcode() == dns.rcode.NOERROR and not reply.answer
+
+
+async def test_wildcard_does_not_match_below_an_existing_name(wildcard_server: NameServer) -> None:
+    assert (await send_query(wildcard_server, "other.sub.east.example.com")).rcode() == dns.rcode.NXDOMAIN
+
+
+async def test_wildcard_without_the_queried_type_gives_noerror(wildcard_server: NameServer) -> None:
+    assert (await send_query(wildcard_server, "x.east.example.com", "AAAA")).rcode() == dns.rcode.NOERROR
+
+
+async def test_cname_is_followed(server: NameServer) -> None:
     server.add("*.east.example.com", "CNAME", "lb.cloud.example.net.")
     server.add("lb.cloud.example.net", "A", "127.101.1.1")
-    assert values(await ask(server, "x.east.example.com")) == {"lb.cloud.example.net.", "127.101.1.1"}
+    assert list_records(await send_query(server, "x.east.example.com")) == {"lb.cloud.example.net.", "127.101.1.1"}
     assert server.addresses("x.east.example.com") == ["127.101.1.1"]
 
 
-async def test_removal_is_seen_at_once(server: NameServer) -> None:
+async def test_record_changes_take_effect_immediately(server: NameServer) -> None:
     server.add("east.example.com", "A", "127.101.1.1")
     assert server.addresses("east.example.com") == ["127.101.1.1"]
     server.set("east.example.com", "A", ["127.101.1.2"])
-    assert values(await ask(server, "east.example.com")) == {"127.101.1.2"}
+    assert list_records(await send_query(server, "east.example.com")) == {"127.101.1.2"}
     server.remove("east.example.com")
-    assert not (await ask(server, "east.example.com")).answer
+    assert not (await send_query(server, "east.example.com")).answer
 
 
-async def test_long_answers_are_truncated_and_whole_over_tcp(server: NameServer) -> None:
+async def test_long_response_is_truncated_over_udp_and_complete_over_tcp(server: NameServer) -> None:
     for number in range(1, 120):
         server.add("many.east.example.com", "A", f"127.101.1.{number}")
-    plain = await ask(server, "many.east.example.com", edns=-1)
-    assert plain.flags & dns.flags.TC and not plain.answer
-    assert len(values(await ask(server, "many.east.example.com", tcp=True))) == 119
+    udp_reply = await send_query(server, "many.east.example.com", edns=-1)
+    assert udp_reply.flags & dns.flags.TC and not udp_reply.answer
+    assert len(list_records(await send_query(server, "many.east.example.com", tcp=True))) == 119
 
 
-async def test_questions_are_kept(server: NameServer) -> None:
-    await ask(server, "x.east.example.com", tcp=True)
+async def test_queries_are_recorded(server: NameServer) -> None:
+    await send_query(server, "x.east.example.com", tcp=True)
     assert [(q.name, q.type, q.transport) for q in server.queries] == [("x.east.example.com.", "A", "tcp")]
 
 
-async def test_dynamic_updates_are_taken_as_real_servers_take_them():
-    """The updater of the product, whose every prerequisite BIND and Knot have checked."""
-    from bevel_tui.reachability.dns.updates import UpdateError, Updater
-    from bevel_tui.reachability.dns_records import records
-    from bevel_tui.reachability.protocols.dialer import Dialer
+# These tests use bevel-tui's own updater, whose requests have been tested against BIND and Knot.
+FIRST_RECORDS, SECOND_RECORDS = (records("east.test", [address], 60) for address in ("203.0.113.1", "203.0.113.2"))
 
-    server = NameServer()
-    await server.start()
-    try:
-        server.add_zone("east.test")
-        updater = Updater(Dialer(), server.address, None)
-        first, second = (records("east.test", [address], 60) for address in ("203.0.113.1", "203.0.113.2"))
-        assert (await updater.publish("east.test", first, "n1")).outcome == "created"
-        assert server.addresses("rpc.east.test") == ["203.0.113.1"]
-        assert (await updater.publish("east.test", second, "n1")).outcome == "replaced"
-        with pytest.raises(UpdateError, match="belongs to network n1"):
-            await updater.publish("east.test", first, "n2")
-        assert (await updater.withdraw("east.test", "n1")).outcome == "removed"
-        assert server.addresses("rpc.east.test") == []
-        with pytest.raises(UpdateError) as elsewhere:
-            await updater.publish("west.test", second, "n1")
-        assert elsewhere.value.problem.code == "update-not-authoritative"
-    finally:
-        await server.stop()
+
+@pytest.fixture
+def updater(server: NameServer) -> Updater:
+    server.add_zone("east.test")
+    return Updater(Dialer(), server.address, None)
+
+
+async def test_dynamic_updates_create_replace_and_remove_records(server: NameServer, updater: Updater) -> None:
+    assert (await updater.publish("east.test", FIRST_RECORDS, "n1")).outcome == "created"
+    assert server.addresses("rpc.east.test") == ["203.0.113.1"]
+    assert (await updater.publish("east.test", SECOND_RECORDS, "n1")).outcome == "replaced"
+    assert (await updater.withdraw("east.test", "n1")).outcome == "removed"
+    assert server.addresses("rpc.east.test") == []
+
+
+async def test_dynamic_update_of_another_networks_records_is_refused(server: NameServer, updater: Updater) -> None:
+    await updater.publish("east.test", SECOND_RECORDS, "n1")
+    with pytest.raises(UpdateError, match="belongs to network n1"):
+        await updater.publish("east.test", FIRST_RECORDS, "n2")
+    assert server.addresses("rpc.east.test") == ["203.0.113.2"]
+
+
+async def test_dynamic_update_outside_the_zones_is_refused(updater: Updater) -> None:
+    with pytest.raises(UpdateError) as caught:
+        await updater.publish("west.test", SECOND_RECORDS, "n1")
+    assert caught.value.problem.code == "update-not-authoritative"

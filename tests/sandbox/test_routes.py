@@ -1,4 +1,4 @@
-"""Patterns and service addresses as Envoy and HAProxy read them."""
+"""How the sandbox parses host patterns and Service addresses (as Envoy and HAProxy do), and cleanup scripts."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bevel_tui.sandbox.ledgers.common.jobs import list_deleted_objects
 
 
 @pytest.mark.parametrize(
-    ("pattern", "host", "fits"),
+    ("pattern", "host", "matches"),
     [
         ("*", "a.b", True),
         ("a.example.com", "A.example.com", True),
@@ -21,8 +21,8 @@ from bevel_tui.sandbox.ledgers.common.jobs import list_deleted_objects
         ("*.example.com", ".example.com", False),
     ],
 )
-def test_hosts(pattern: str, host: str, fits: bool) -> None:
-    assert covers_host(pattern, host) is fits
+def test_host_pattern_matches_by_name_or_wildcard(pattern: str, host: str, matches: bool) -> None:
+    assert covers_host(pattern, host) is matches
 
 
 @pytest.mark.parametrize(
@@ -34,12 +34,13 @@ def test_hosts(pattern: str, host: str, fits: bool) -> None:
         ("https://svc.other", RouteBackend("other", "svc", 443, tls=True)),
         ("svc.other.svc.cluster.local:1", RouteBackend("other", "svc", 1)),
     ],
+    ids=["http-url", "no-scheme", "name-only", "https-url", "fully-qualified"],
 )
-def test_service_addresses(text: str, target: RouteBackend) -> None:
+def test_service_address_is_parsed_into_namespace_name_and_port(text: str, target: RouteBackend) -> None:
     assert service_target(text, "here") == target
 
 
-def test_clean_up_scripts_name_what_they_delete() -> None:
+def test_deleted_objects_are_parsed_from_a_cleanup_script() -> None:
     script = """
     function deleteSecret {
       key=$1

@@ -1,4 +1,4 @@
-"""Files as editors and shells save them, and limits of their size."""
+"""Reading and replacing files: encodings, size limits, compression and failed writes."""
 
 from __future__ import annotations
 
@@ -26,9 +26,13 @@ def test_other_encodings_are_refused_at_their_line_and_column() -> None:
     assert (caught.value.line, caught.value.column) == (2, 8)
 
 
-def test_no_more_than_the_limit_is_read(tmp_path: Path) -> None:
+def test_file_of_exactly_the_size_limit_is_read(tmp_path: Path) -> None:
     (tmp_path / "a").write_bytes(b"x" * 2048)
     assert len(read_bytes(tmp_path / "a", 2048)) == 2048
+
+
+def test_file_over_the_size_limit_is_refused(tmp_path: Path) -> None:
+    (tmp_path / "a").write_bytes(b"x" * 2048)
     with pytest.raises(TooLargeError, match="larger than 1 KiB"):
         read_bytes(tmp_path / "a", 1024)
 
@@ -41,20 +45,33 @@ def test_pipes_are_read(tmp_path: Path) -> None:
     writer.join(timeout=10)
 
 
-def test_decompression_stops_at_the_limit() -> None:
-    packed = gzip.compress(bytes(1 << 20)) + gzip.compress(b"end")
-    assert len(decompress(packed, 2 << 20)) == (1 << 20) + 3
+@pytest.fixture(scope="module")
+def two_member_archive() -> bytes:
+    return gzip.compress(bytes(1 << 20)) + gzip.compress(b"end")
+
+
+def test_all_members_of_an_archive_are_decompressed(two_member_archive: bytes) -> None:
+    assert len(decompress(two_member_archive, 2 << 20)) == (1 << 20) + 3
+
+
+def test_archive_that_expands_beyond_the_limit_is_refused(two_member_archive: bytes) -> None:
     with pytest.raises(TooLargeError):
-        decompress(packed, 1 << 20)
+        decompress(two_member_archive, 1 << 20)
 
 
-@pytest.mark.parametrize("damage", [lambda data: data[:-9], lambda data: data[:12] + b"\xff" * 9 + data[21:]])
+@pytest.mark.parametrize(
+    "damage",
+    [
+        pytest.param(lambda data: data[:-9], id="truncated"),
+        pytest.param(lambda data: data[:12] + b"\xff" * 9 + data[21:], id="corrupted"),
+    ],
+)
 def test_damaged_archives_are_refused(damage: object) -> None:
     with pytest.raises(ValueError, match=r"incomplete|corrupted"):
         decompress(damage(gzip.compress(os.urandom(99))), 1 << 20)  # type: ignore[operator]
 
 
-def test_a_full_disk_leaves_the_former_file(tmp_path: Path) -> None:
+def test_failed_write_leaves_the_original_file_intact(tmp_path: Path) -> None:
     path = tmp_path / "preset.yaml"
     path.write_text("former")
     limits = resource.getrlimit(resource.RLIMIT_FSIZE)
@@ -74,5 +91,11 @@ def test_a_replaced_file_keeps_its_link_and_permissions(tmp_path: Path) -> None:
     link.symlink_to(path)
     replace_file(link, "new")
     assert (link.is_symlink(), path.read_text(), path.stat().st_mode & 0o777) == (True, "new", 0o640)
+
+
+def test_a_file_replaced_as_private_is_readable_only_by_its_owner(tmp_path: Path) -> None:
+    path = tmp_path / "preset.yaml"
+    path.touch()
+    path.chmod(0o640)
     replace_file(path, "secret", is_private=True)
     assert path.stat().st_mode & 0o777 == 0o600

@@ -1,4 +1,4 @@
-"""The wizard's screens by keyboard: every way through them, wrong input, going back, and how they look."""
+"""The wizard's screens, driven by keyboard: each path through them, invalid input, going back, and their snapshots."""
 
 from __future__ import annotations
 
@@ -48,8 +48,8 @@ from tests.ui.wizard import (
 Snapshot = Callable[[Pilot[Any], str], None]
 
 
-async def two_clusters(pilot: Pilot[Any]) -> None:
-    """From the start: a new network on the first two contexts."""
+async def select_two_clusters(pilot: Pilot[Any]) -> None:
+    """On the start screen, create a network and select the first two contexts."""
     await ready_now(pilot)
     await press(pilot, "enter")
     assert here(pilot) == "clusters"
@@ -61,7 +61,7 @@ async def test_every_screen_at_every_size(
     size: tuple[int, int], snapshot: Snapshot, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setattr(Plan, "id", "0123456789ab")  # the real one changes with every change of a chart's values
-    app, _setup = wizard(monkeypatch, tmp_path, hooks=Hooks(sandbox=_no_sandbox, deploy=Deployed()))
+    app, _setup = wizard(monkeypatch, tmp_path, hooks=Hooks(sandbox=_fail_to_start_sandbox, deploy=Deployed()))
     async with running(app, size) as pilot:
 
         async def seen(name: str) -> None:
@@ -72,7 +72,7 @@ async def test_every_screen_at_every_size(
 
         await ready_now(pilot)
         await seen("start")
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         await seen("clusters")
         await press(pilot, "ctrl+n")
         await seen("platform")
@@ -97,7 +97,7 @@ async def test_every_screen_at_every_size(
         await seen("deploy-asks")
 
 
-async def _no_sandbox(_contexts: list[str]) -> Any:
+async def _fail_to_start_sandbox(_contexts: list[str]) -> Any:
     raise BevelError(Code.SANDBOX, "The sandbox did not start.", details=("no memory",))
 
 
@@ -105,7 +105,7 @@ async def test_from_nothing_to_a_preset_and_a_deployment(monkeypatch: pytest.Mon
     deployed = Deployed()
     app, setup = wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=deployed))
     async with running(app, (120, 40)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         await press(pilot, "tab")
         await type_text(pilot, "west")
         for section in ("platform", "gateway"):
@@ -137,7 +137,7 @@ async def test_from_nothing_to_a_preset_and_a_deployment(monkeypatch: pytest.Mon
         app.clear_notifications()
         await press(pilot, "1")
         shows(pilot, "bevel-tui deploy --preset besu-network.yaml", api.plan(network).id)
-        # the next time it is offered first thing
+        # The start screen offers the saved preset next time.
         assert setup.recent is not None and setup.recent.paths() == (path.absolute(),)
 
 
@@ -145,7 +145,7 @@ async def test_back_loses_nothing(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
     app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"), ready("kind-b")))
     setup.rows.clear()
     async with running(app, (80, 24)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         setup.draft.set(("clusters", 1, "domain"), "b.acme.org")
         await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "ctrl+n")
         assert here(pilot) == "organizations"
@@ -224,7 +224,7 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
 async def test_the_review_follows_clusters_that_answer_late(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     app, setup = wizard(monkeypatch, tmp_path)
     async with running(app, (120, 40)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         await go_to_review(pilot)
         shows(pilot, "Some answers have errors")
         for context in setup.draft.contexts:
@@ -235,7 +235,7 @@ async def test_the_review_follows_clusters_that_answer_late(monkeypatch: pytest.
 async def test_the_review_leads_back_to_what_is_wrong(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     app, setup = wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=Deployed()))
     async with running(app, (120, 40)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         await go_to_review(pilot)
         assert here(pilot) == "review"
         shows(pilot, "Some answers have errors", "clusters[0].domain")
@@ -261,7 +261,7 @@ async def test_the_review_leads_back_to_what_is_wrong(monkeypatch: pytest.Monkey
 async def test_organizations_are_a_table(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"), ready("kind-b")))
     async with running(app, (120, 40)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         setup.draft.set(("clusters", 0, "domain"), "a.acme.org")
         await press(pilot, "ctrl+n", "ctrl+n", "ctrl+n")
         table = app.screen.query_one("#organizations", DataTable)
@@ -285,7 +285,7 @@ async def test_organizations_are_a_table(monkeypatch: pytest.MonkeyPatch, tmp_pa
 async def test_two_contexts_of_one_cluster_are_one(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     app, setup = wizard(monkeypatch, tmp_path)
     async with running(app, (120, 40)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         await press(pilot, "down", "down", "space")
         shows(pilot, "west-reader and west-admin are the same cluster")
         assert len(setup.draft.clusters) == 2
@@ -305,7 +305,7 @@ async def test_login_key_appears_only_if_a_login_is_needed(monkeypatch: pytest.M
 
     monkeypatch.setattr(api, "log_in", log_in)
     async with running(app, (120, 40)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         await press(pilot, "L")
         assert logged == []
         await press(pilot, "down", "L")
@@ -447,7 +447,7 @@ async def test_the_sandbox_is_first_without_a_kubeconfig(monkeypatch: pytest.Mon
 
 
 async def test_a_sandbox_that_does_not_start_is_told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, _setup = wizard(monkeypatch, tmp_path, (), hooks=Hooks(sandbox=_no_sandbox))
+    app, _setup = wizard(monkeypatch, tmp_path, (), hooks=Hooks(sandbox=_fail_to_start_sandbox))
     async with running(app, (80, 24)) as pilot:
         await press(pilot, "enter")
         assert isinstance(app.screen, Dialog)
@@ -571,7 +571,7 @@ async def test_down_opens_the_examples_on_a_small_terminal(monkeypatch, tmp_path
 async def test_the_gateway_that_is_there_can_be_chosen(monkeypatch, tmp_path) -> None:
     app, setup = wizard(monkeypatch, tmp_path, (EAST, WEST))
     async with running(app, (120, 40)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "up", "up", "space")
         assert setup.draft.document()["clusters"][1]["existing_gateway"] == {"namespace": "edge", "service": "haproxy"}
         await press(pilot, "down", "down", "space")
@@ -584,7 +584,7 @@ async def test_entering_a_genesis_asks_for_enodes_instead_of_a_consensus(monkeyp
     Path("g.json").write_text(make_file().text)
     async with running(app, (80, 24)) as pilot:
         await ready_now(pilot)
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "ctrl+e", "tab")
         await type_text(pilot, "g.json")
         shows(pilot, "External nodes")
@@ -604,7 +604,7 @@ async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, 
             await settle(pilot)
             return "".join(text[0] for text in picture(app).split("if lost: ")[1:])
 
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         assert await read_signs() == "!!"
         await press(pilot, "down", "space")
         assert await read_signs() == "✓✓✓"
@@ -620,7 +620,7 @@ async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, 
 async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) -> None:
     app, setup = wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
     async with running(app, (80, 24)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "down", "down", "ctrl+n")
         assert (here(pilot), setup.draft.platform) == ("platform", "besu")  # "Other ledgers" only unfolds
         await press(pilot, "ctrl+n")
@@ -638,7 +638,7 @@ async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) 
 async def test_the_ledgers_description_follows_the_cursor(monkeypatch, tmp_path) -> None:
     app, _ = wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
     async with running(app, (80, 24)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "down")
         await settle(pilot)
         assert "Hyperledger Fabric needs" in app.focused.help_text
@@ -647,7 +647,7 @@ async def test_the_ledgers_description_follows_the_cursor(monkeypatch, tmp_path)
 async def test_the_footer_offers_space_on_an_unselected_option(monkeypatch, tmp_path):
     app, setup = wizard(monkeypatch, tmp_path)
     async with running(app, (80, 24)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "down")
         await wait_for_text(pilot, "space Select")
         await press(pilot, "space")
@@ -659,7 +659,7 @@ async def test_the_review_is_not_ready_before_the_clusters_are_checked(monkeypat
     forecast = asyncio.get_running_loop().create_future()
     monkeypatch.setattr(type(setup), "read_forecast", lambda *_: forecast)
     async with running(app, (80, 24)) as pilot:
-        await two_clusters(pilot)
+        await select_two_clusters(pilot)
         for context in setup.draft.contexts:
             setup.record_survey_row(replace(setup.rows[context], simulated=True))
         await press(pilot, "ctrl+n", "ctrl+n", "ctrl+n", "ctrl+n")

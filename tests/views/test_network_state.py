@@ -1,3 +1,5 @@
+"""The state of a network, as derived from a snapshot or from the end of a run."""
+
 from dataclasses import replace
 
 import pytest
@@ -21,7 +23,7 @@ def evaluate(snapshot, **options):
 
 
 @pytest.mark.parametrize(
-    ("make", "name"),
+    ("make_snapshot", "name"),
     [
         (recorded.healthy, "running"),
         (recorded.image_gone, "degraded"),
@@ -31,8 +33,8 @@ def evaluate(snapshot, **options):
         (recorded.unasked, "asking"),
     ],
 )
-def test_start_screen_and_dashboard_have_one_state(make, name):
-    snapshot = make()
+def test_start_screen_and_dashboard_show_the_same_state(make_snapshot, name):
+    snapshot = make_snapshot()
     (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
     assert summary.state == evaluate(snapshot, is_asking=True)
     assert summary.state.name == name
@@ -44,30 +46,35 @@ def test_start_screen_and_dashboard_have_one_state(make, name):
         ("HELM-GONE", "Service", "peer0", "a Service is missing (peer0 in west)"),
         ("VLT-SEALED", "Cluster", "west", "Vault is sealed (west)"),
     ],
+    ids=["missing-service", "sealed-vault"],
 )
-def test_an_error_beside_a_working_ledger_is_named(code, kind, name, clause):
+def test_error_with_a_working_ledger_is_degraded_and_names_the_error(code, kind, name, clause):
     finding = Finding(code=code, cluster="west", kind=kind, name=name, cause="", remedy="")
     state = evaluate_networks(recorded.healthy(), Diagnosis(findings=(finding,)))[NAME]
     assert (state.name, state.text) == ("degraded", f"Ledger accepts transactions, but {clause}")
 
 
-def test_unasked_nodes_are_unknown_if_nobody_will_ask():
+def test_state_is_unknown_if_the_nodes_are_not_being_queried():
     assert evaluate(recorded.unasked()).name == "unknown"
 
 
-def test_only_a_network_that_was_seen_is_removed():
+@pytest.mark.parametrize(("seen", "name"), [((), "absent"), ({NAME}, "removed")], ids=["never-seen", "seen-before"])
+def test_missing_network_counts_as_removed_only_if_it_was_seen_before(seen, name):
+    assert evaluate(recorded.emptied("east", "west"), seen=seen).name == name
+
+
+def test_missing_network_is_not_listed_on_the_start_screen():
     snapshot = recorded.emptied("east", "west")
-    assert [evaluate(snapshot).name, evaluate(snapshot, seen={NAME}).name] == ["absent", "removed"]
     assert summarize_networks(snapshot, api.diagnose(snapshot)) == []
 
 
-def test_an_interrupted_change_leaves_a_serving_network_deployed():
+def test_interrupted_change_is_unfinished_but_differs_from_an_interrupted_first_deployment():
     state = evaluate(recorded.emptied("west", records=(f"bevel-tui-{NAME}",)))
     assert (state.name, state.action) == ("unfinished", RESUME)
     assert state != evaluate(recorded.unfinished())
 
 
-def cut_short(snapshot):
+def interrupt_before_checks(snapshot):
     """The snapshot after a run that has changed something, and has not reached its final checks."""
     east, *others = snapshot.clusters
     inventory = {"metadata": {"name": f"bevel-tui-{NAME}", "namespace": "bevel-tui", "annotations": {OWED: "matrix"}}}
@@ -75,40 +82,57 @@ def cut_short(snapshot):
     return replace(snapshot, clusters=(replace(east, objects=objects), *others))
 
 
-def test_a_half_rolled_upgrade_is_deployed_but_unfinished():
-    assert evaluate(cut_short(recorded.healthy())) == evaluate(recorded.emptied("west", records=(f"bevel-tui-{NAME}",)))
+def test_interrupted_upgrade_has_the_state_of_an_interrupted_change():
+    assert evaluate(interrupt_before_checks(recorded.healthy())) == evaluate(
+        recorded.emptied("west", records=(f"bevel-tui-{NAME}",))
+    )
 
 
-def test_a_fault_outweighs_a_half_rolled_upgrade():
-    assert evaluate(cut_short(recorded.image_gone())).name == "degraded"
+def test_fault_during_an_interrupted_upgrade_is_degraded():
+    assert evaluate(interrupt_before_checks(recorded.image_gone())).name == "degraded"
 
 
-def test_missing_records_of_a_manual_domain_wait_for_the_user():
+def test_state_is_waiting_while_manual_dns_records_are_missing():
     snapshot = recorded.unfinished()
     record = Finding(code="DNS-RECORD", cluster="west", kind="Host", name="a.west.example.test", cause="", remedy="")
     state = evaluate_networks(snapshot, Diagnosis(findings=(*api.diagnose(snapshot).findings, record)))[NAME]
     assert state.name == "waiting" and "west.example.test" in state.sentence and "east" not in state.sentence
 
 
-def test_nodes_that_were_never_installed_are_not_starting():
+def test_nodes_that_were_never_installed_are_absent():
     snapshot = recorded.unfinished()
     (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
     assert {node.condition.state for node in summary.nodes} == {"absent"}
 
 
-def test_the_drawing_of_an_unfinished_network_is_not_red():
+def test_clusters_of_an_unfinished_network_are_drawn_as_planned():
     snapshot = recorded.unfinished()
     (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
     assert {cluster.state for cluster in summary.drawing.clusters} == {"planned"}
 
 
-def test_the_end_of_a_run_has_the_same_states():
-    view = RunView.of(recording("besu-haproxy"))
-    interrupted = RunFinished(time=0, outcome="interrupted", exit_code=130, duration=1, steps={"ok": 1})
-    assert evaluate_run(replace(view, finished=interrupted)) == evaluate(recorded.unfinished())
-    assert evaluate_run(replace(view, finished=interrupted, rolling_back=True)) is None
-    assert evaluate_run(replace(view, command="destroy")) == evaluate(recorded.stopped())
-    assert evaluate_run(replace(view, command="destroy"), purges=True).name == "removed"
+INTERRUPTED = RunFinished(time=0, outcome="interrupted", exit_code=130, duration=1, steps={"ok": 1})
+
+
+@pytest.fixture(scope="module")
+def run_view():
+    return RunView.of(recording("besu-haproxy"))
+
+
+def test_interrupted_deployment_ends_in_the_state_of_an_unfinished_network(run_view):
+    assert evaluate_run(replace(run_view, finished=INTERRUPTED)) == evaluate(recorded.unfinished())
+
+
+def test_rolled_back_run_does_not_determine_the_state(run_view):
+    assert evaluate_run(replace(run_view, finished=INTERRUPTED, rolling_back=True)) is None
+
+
+def test_destroy_ends_in_the_state_of_a_stopped_network(run_view):
+    assert evaluate_run(replace(run_view, command="destroy")) == evaluate(recorded.stopped())
+
+
+def test_purge_ends_in_the_removed_state(run_view):
+    assert evaluate_run(replace(run_view, command="destroy"), purges=True).name == "removed"
 
 
 def uninstall(snapshot, *names, keeps_volumes):
@@ -134,6 +158,8 @@ def uninstall(snapshot, *names, keeps_volumes):
     ],
     ids=["never-ran", "left-volumes", "needed-by-installed-nodes"],
 )
-def test_an_uninstalled_release_is_a_fault(names, keeps_volumes, is_unfinished):
+def test_missing_release_means_unfinished_only_if_nothing_shows_that_it_was_installed(
+    names, keeps_volumes, is_unfinished
+):
     state = evaluate(uninstall(recorded.healthy(), *names, keeps_volumes=keeps_volumes))
     assert (state.name == "unfinished") is is_unfinished

@@ -1,4 +1,4 @@
-"""Validators in several organizations: the plan, its rules, and the real script of the Job that admits them."""
+"""Besu validators in several organizations: the plan, its rules, and the script of the Job that votes them in."""
 
 from __future__ import annotations
 
@@ -29,6 +29,7 @@ NAMES = ("mint", "buyer", "store")
 
 
 def consortium(*counts: int, **more: Any) -> Network:
+    """A network with one organization and cluster for each count of validators."""
     organizations = [
         {"name": name, "cluster": cluster["name"], "besu": {"validators": count, "members": 1}}
         for name, cluster, count in zip(NAMES, CLUSTERS, counts, strict=False)
@@ -49,12 +50,12 @@ def test_validators_of_the_genesis_need_no_jobs() -> None:
     assert find_jobs(consortium(4, 0)) == {}
 
 
-def test_organizations_without_validators_only_connect_to_them() -> None:
+def test_organization_without_validators_gets_an_admission_job_but_no_announcement_job() -> None:
     announcements = {"mint/announce-validators", "buyer/announce-validators"}
     assert set(find_jobs(consortium(2, 2, 0))) == announcements | {f"{name}/admit-validators" for name in NAMES}
 
 
-def test_a_run_shows_the_wait_for_a_download() -> None:
+def test_only_a_joining_organization_waits_for_the_ledger_to_sync_before_its_announcement() -> None:
     jobs = find_jobs(consortium(2, 2))
     assert jobs["buyer/announce-validators"].waits_up_to
     assert not jobs["mint/announce-validators"].waits_up_to
@@ -65,13 +66,16 @@ def test_only_config_maps_leave_a_cluster() -> None:
     assert {step.source.kind for step in plan.steps if isinstance(step, HandoffStep)} == {"ConfigMap"}
 
 
-def test_an_operator_waits_for_votes_only_before_a_removal() -> None:
-    running = seen_by(consortium(2, 2), ["buyer"])
-    assert not awaited_steps(build(running).steps)
-    assert find_jobs(running)["buyer/admit-validators"].later
-    assert not find_jobs(seen_by(consortium(2, 1), ["buyer"]), RecordedState.of(running))[
-        "buyer/admit-validators"
-    ].later
+def test_operator_does_not_wait_for_the_votes_that_admit_its_validators() -> None:
+    network = seen_by(consortium(2, 2), ["buyer"])
+    assert not awaited_steps(build(network).steps)
+    assert find_jobs(network)["buyer/admit-validators"].later
+
+
+def test_operator_waits_for_the_votes_before_removing_a_validator() -> None:
+    recorded_state = RecordedState.of(seen_by(consortium(2, 2), ["buyer"]))
+    jobs = find_jobs(seen_by(consortium(2, 1), ["buyer"]), recorded_state)
+    assert not jobs["buyer/admit-validators"].later
 
 
 def test_former_validators_keep_voting_after_a_restart_of_bevel_tui() -> None:
@@ -81,14 +85,27 @@ def test_former_validators_keep_voting_after_a_restart_of_bevel_tui() -> None:
     assert "validator-buyer-2" in admission.values["environment"]["URLS"]
 
 
-@pytest.mark.parametrize(("counts", "is_refused"), [((2, 2), True), ((3, 1), False), ((2, 0), False)])
+@pytest.mark.parametrize(
+    ("counts", "is_refused"),
+    [
+        pytest.param((2, 2), True, id="half-leaves"),
+        pytest.param((3, 1), False, id="minority-leaves"),
+        pytest.param((2, 0), False, id="no-validator-leaves"),
+    ],
+)
 def test_an_organization_leaves_only_if_a_majority_stays(counts: tuple[int, int], is_refused: bool) -> None:
-    found = list_effects(RecordedState.of(consortium(*counts)), consortium(counts[0]))
-    assert [effect.kind for effect in found] == ["risk"] * is_refused
+    effects = list_effects(RecordedState.of(consortium(*counts)), consortium(counts[0]))
+    assert [effect.kind for effect in effects] == ["risk"] * is_refused
 
 
 @pytest.mark.parametrize(
-    ("counts", "critical"), [((4, 0), {"east"}), ((2, 2), {"east", "west"}), ((2, 1, 1), {"east"}), ((2, 2, 2), set())]
+    ("counts", "critical"),
+    [
+        pytest.param((4, 0), {"east"}, id="validators-4-0"),
+        pytest.param((2, 2), {"east", "west"}, id="validators-2-2"),
+        pytest.param((2, 1, 1), {"east"}, id="validators-2-1-1"),
+        pytest.param((2, 2, 2), set(), id="validators-2-2-2"),
+    ],
 )
 def test_the_plan_names_clusters_that_the_ledger_needs(counts: tuple[int, ...], critical: set[str]) -> None:
     (note,) = describe_cluster_loss(consortium(*counts))
@@ -96,7 +113,7 @@ def test_the_plan_names_clusters_that_the_ledger_needs(counts: tuple[int, ...], 
     assert {cluster["name"] for cluster in CLUSTERS if cluster["name"] in note} == critical
 
 
-#: stands for kubectl: the ConfigMaps are files in its working folder
+#: a fake kubectl that stores ConfigMaps as files in its working directory
 KUBECTL = """#!/bin/sh
 case $1 in
   get) [ ! -e "$3" ] || cat "$3" ;;
@@ -111,7 +128,7 @@ def describe_node(name: str, byte: str) -> dict[str, str]:
 
 
 @pytest.mark.skipif(not (shutil.which("jq") and shutil.which("curl")), reason="needs jq and curl")
-async def test_the_preset_decides_the_votes_not_the_announcements(tmp_path: Path) -> None:
+async def test_admission_script_votes_only_for_announced_validators_that_are_in_the_preset(tmp_path: Path) -> None:
     own, new, gone = describe_node("own", "a1"), describe_node("new", "b2"), describe_node("gone", "c3")
     unplanned, disguised = describe_node("extra", "d4"), {**own, "name": "former"}
     validators, votes = {own["address"], gone["address"]}, {}
@@ -119,7 +136,7 @@ async def test_the_preset_decides_the_votes_not_the_announcements(tmp_path: Path
     validators.update(other["address"] for other in others)
     dialled = []
 
-    async def answer(request: web.Request) -> web.Response:
+    async def handle_rpc(request: web.Request) -> web.Response:
         body = await request.json()
         if isinstance(body, dict):
             return web.json_response({"result": sorted(validators)})
@@ -133,16 +150,18 @@ async def test_the_preset_decides_the_votes_not_the_announcements(tmp_path: Path
             (validators.add if joins else validators.discard)(address)
         return web.json_response([])
 
-    def write_map(name: str, key: str, content: object) -> None:
+    def write_config_map(name: str, key: str, content: object) -> None:
         (tmp_path / name).write_text(json.dumps({"metadata": {"name": name}, "data": {key: json.dumps(content)}}))
 
-    write_map("besu-peers", "static-nodes.json", [own["enode"], gone["enode"], "enode://member@member.test:15011"])
-    write_map("known", "nodes.json", [own, gone])
+    write_config_map(
+        "besu-peers", "static-nodes.json", [own["enode"], gone["enode"], "enode://member@member.test:15011"]
+    )
+    write_config_map("known", "nodes.json", [own, gone])
     (tmp_path / "kubectl").write_text(KUBECTL)
     (tmp_path / "kubectl").chmod(0o755)
     (tmp_path / "sleep").symlink_to(shutil.which("true"))
     application = web.Application()
-    application.router.add_post("/", answer)
+    application.router.add_post("/", handle_rpc)
     async with TestServer(application) as node:
         environment = {
             "PATH": f"{tmp_path}:{os.environ['PATH']}",

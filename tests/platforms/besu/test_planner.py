@@ -1,4 +1,4 @@
-"""Besu: each rule of the planner, the work-rounds of chart defects among them."""
+"""The rules of the Besu planner, including its workarounds for defects in Bevel's charts."""
 
 from __future__ import annotations
 
@@ -19,25 +19,25 @@ from bevel_tui.platforms.common.step_ids import address_step_id, gateway_crds_id
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ObjectRef, ReleaseStep, SecretStep, SecretValue
 from tests.platforms.ethereum.networks import as_open
-from tests.platforms.networks import CLUSTERS, REGISTRY, VAULT, besu
+from tests.platforms.networks import CLUSTERS, REGISTRY, VAULT, besu, fabric
 
 FOUNDER = "east/supplychain-bes"
 
 
-def releases(network: Network) -> dict[str, ReleaseStep]:
+def plan_releases(network: Network) -> dict[str, ReleaseStep]:
     return {s.id: s for s in steps(network) if isinstance(s, ReleaseStep)}
 
 
-def handoffs(network: Network) -> list[HandoffStep]:
+def plan_handoffs(network: Network) -> list[HandoffStep]:
     return [s for s in steps(network) if isinstance(s, HandoffStep)]
 
 
-def members(count: int, cluster: str = "east", **more: Any) -> list[dict[str, Any]]:
+def make_organizations(count: int, cluster: str = "east", **more: Any) -> list[dict[str, Any]]:
     return [{"name": "supplychain", "cluster": cluster, "besu": {"validators": 1, "members": count}, **more}]
 
 
 def test_settings_for_faster_starts_restart_no_running_node():
-    step = revert_missing_corrections(releases(as_open(besu()))[f"{FOUNDER}/validator-1"], {})
+    step = revert_missing_corrections(plan_releases(as_open(besu()))[f"{FOUNDER}/validator-1"], {})
     former_values = copy.deepcopy(step.values)
     assert former_values["node"]["besu"].pop("resources") == {"cpuLimit": 1}
     former_patches = list(step.patches)
@@ -47,8 +47,8 @@ def test_settings_for_faster_starts_restart_no_running_node():
     assert expected_digest(step, "chart", {}, installed) == (installed, "")
 
 
-def test_routes_of_running_nodes_get_only_a_timeout() -> None:
-    step = releases(as_open(besu()))[f"{FOUNDER}/validator-1"]
+def test_route_timeout_patch_changes_only_the_mappings_of_a_running_node() -> None:
+    step = plan_releases(as_open(besu()))[f"{FOUNDER}/validator-1"]
     former = replace(step, patches=tuple(name for name in step.patches if name != "ethereum-route-timeout"))
     installed = release_digest(former, "chart", {})
     assert expected_digest(step, "chart", {}, installed)[0] != installed
@@ -56,60 +56,68 @@ def test_routes_of_running_nodes_get_only_a_timeout() -> None:
     assert changed == ["Mapping", "Mapping"]
 
 
-def test_nodes_with_tessera_are_installed_one_by_one() -> None:
-    """Tessera's hooks rewrite one ConfigMap whatever its version is; the others enter the list of peers at once."""
-    found = releases(besu())
+def test_founders_releases_depend_on_each_other_in_order_without_a_lane() -> None:
+    releases = plan_releases(besu())
     chain = ["genesis", *(f"validator-{i}" for i in range(1, 5)), "member-supplychain-1"]
     for before, after in itertools.pairwise(chain):
-        assert f"{FOUNDER}/{before}" in found[f"{FOUNDER}/{after}"].needs
-    assert {step.lane for step in found.values()} == {None}
-    private = releases(besu(platform={"transaction_manager": "tessera"}))
-    assert {step.lane for step in private.values() if step.values.get("tessera", {}).get("enabled")} == {
+        assert f"{FOUNDER}/{before}" in releases[f"{FOUNDER}/{after}"].needs
+    assert {step.lane for step in releases.values()} == {None}
+
+
+def test_nodes_with_tessera_share_one_lane_per_namespace() -> None:
+    """Tessera's hooks overwrite a shared ConfigMap without checking its version, so they must run one at a time."""
+    releases = plan_releases(besu(platform={"transaction_manager": "tessera"}))
+    assert {step.lane for step in releases.values() if step.values.get("tessera", {}).get("enabled")} == {
         f"{FOUNDER}/tessera-peers",
         "west/carrier-bes/tessera-peers",
     }
 
 
-def test_routes_wait_for_the_gateways_crds() -> None:
-    assert gateway_crds_id("east") in releases(besu())[f"{FOUNDER}/validator-1"].needs
-    assert not any("crds" in need for s in releases(besu("none")).values() for need in s.needs)
+def test_nodes_wait_for_the_gateways_crds() -> None:
+    assert gateway_crds_id("east") in plan_releases(besu())[f"{FOUNDER}/validator-1"].needs
 
 
-def test_existing_gateway_has_its_definitions_with_its_address() -> None:
-    network = besu(organizations=members(1, "north"), clusters=CLUSTERS[2:])
-    assert address_step_id("north") in releases(network)["north/supplychain-bes/validator-1"].needs
+def test_nodes_wait_for_no_crds_without_a_gateway() -> None:
+    assert not any("crds" in need for s in plan_releases(besu("none")).values() for need in s.needs)
 
 
-def test_further_organizations_take_over_what_the_founder_ends_with() -> None:
-    """After the founder's last node has entered itself, and frozen: hooks go on writing these maps."""
-    found = handoffs(besu())
-    assert [(h.source.name, h.key, h.target_file) for h in found] == [
+def test_nodes_wait_for_the_address_of_an_existing_gateway() -> None:
+    network = besu(organizations=make_organizations(1, "north"), clusters=CLUSTERS[2:])
+    assert address_step_id("north") in plan_releases(network)["north/supplychain-bes/validator-1"].needs
+
+
+def test_other_organizations_get_the_founders_genesis_and_peers_by_handoff() -> None:
+    """The handoffs wait for the founder's last node, and are frozen because hooks keep changing these ConfigMaps."""
+    handoffs = plan_handoffs(besu())
+    assert [(h.source.name, h.key, h.target_file) for h in handoffs] == [
         ("besu-genesis", "genesis.json", "files/genesis.json"),
         ("besu-peers", "static-nodes.json", "files/static-nodes.json"),
     ]
-    assert {h.policy for h in found} == {"frozen"}
-    assert {h.needs for h in found} == {(f"{FOUNDER}/member-supplychain-1",)}
-    assert {h.target_step for h in found} == {"west/carrier-bes/genesis"}
-    secondary = releases(besu())["west/carrier-bes/genesis"]
+    assert {h.policy for h in handoffs} == {"frozen"}
+    assert {h.needs for h in handoffs} == {(f"{FOUNDER}/member-supplychain-1",)}
+    assert {h.target_step for h in handoffs} == {"west/carrier-bes/genesis"}
+    secondary = plan_releases(besu())["west/carrier-bes/genesis"]
     assert secondary.values["settings"]["secondaryGenesis"] is True
     assert "rawGenesisConfig" not in secondary.values
 
 
-def test_an_organization_in_the_founders_cluster_takes_over_too() -> None:
-    assert {(h.cluster, h.target_cluster) for h in handoffs(besu("none"))} == {("east", "east")}
+def test_organization_in_the_founders_cluster_also_gets_handoffs() -> None:
+    assert {(h.cluster, h.target_cluster) for h in plan_handoffs(besu("none"))} == {("east", "east")}
 
 
-def test_bootnodes() -> None:
-    """The first validator is the bootnode; it cannot use itself, the map has no such key yet."""
+def test_first_validator_is_the_bootnode_of_all_other_nodes() -> None:
+    """The first validator cannot use bootnodes, because the ConfigMap lists none when it starts."""
     network = besu(platform={"bootnodes": True})
-    node = {name.rpartition("/")[2]: s.values["node"] for name, s in releases(network).items() if "node" in s.values}
+    node = {
+        name.rpartition("/")[2]: s.values["node"] for name, s in plan_releases(network).items() if "node" in s.values
+    }
     assert {name for name, values in node.items() if values["isBootnode"]} == {"validator-1"}
     assert {name for name, values in node.items() if not values["usesBootnodes"]} == {"validator-1"}
-    assert handoffs(network)[-1].key == "bootnodes-json"
+    assert plan_handoffs(network)[-1].key == "bootnodes-json"
 
 
-def test_genesis_makes_as_many_keys_as_there_are_validators() -> None:
-    genesis = releases(besu())[f"{FOUNDER}/genesis"]
+def test_genesis_generates_one_key_for_each_validator() -> None:
+    genesis = plan_releases(besu())[f"{FOUNDER}/genesis"]
     assert genesis.values["rawGenesisConfig"]["blockchain"]["nodes"] == {"generate": True, "count": 4}
     secrets = [p.ref.name for p in genesis.produces if p.ref.kind == "Secret"]
     assert secrets == [f"besu-node-validator-{i}-keys" for i in range(1, 5)]
@@ -118,86 +126,98 @@ def test_genesis_makes_as_many_keys_as_there_are_validators() -> None:
     assert keys.keep
 
 
-def test_consensus_reaches_the_genesis() -> None:
+def test_genesis_has_the_consensus_settings_of_the_preset() -> None:
     network = besu(platform={"consensus": "ibft2", "chain_id": 7, "block_period": 3})
-    config = releases(network)[f"{FOUNDER}/genesis"].values["rawGenesisConfig"]["genesis"]["config"]
+    config = plan_releases(network)[f"{FOUNDER}/genesis"].values["rawGenesisConfig"]["genesis"]["config"]
     assert config == {"chainId": 7, "algorithm": {"consensus": "ibft2", "blockperiodseconds": 3}}
 
 
 def test_p2p_ports_are_unique_at_each_gateway() -> None:
-    """Given out from the low end of the range, per cluster."""
-    found = {name: s.values["global"]["proxy"]["p2p"] for name, s in releases(besu()).items() if s.chart == "besu-node"}
-    assert [found[f"{FOUNDER}/validator-{i}"] for i in range(1, 5)] == [15010, 15011, 15012, 15013]
-    assert found["west/carrier-bes/member-carrier-1"] == 15010
-    given = {("east", "supplychain-bes", f"validator-{i}"): 16000 + i for i in range(1, 5)}
-    given |= {("east", "supplychain-bes", "member-supplychain-1"): 1, ("west", "carrier-bes", "member-carrier-1"): 2}
-    planned = {s.id: s for s in steps(besu(), given) if isinstance(s, ReleaseStep)}
+    """Each cluster allocates ports from the start of the range."""
+    ports = {
+        name: s.values["global"]["proxy"]["p2p"] for name, s in plan_releases(besu()).items() if s.chart == "besu-node"
+    }
+    assert [ports[f"{FOUNDER}/validator-{i}"] for i in range(1, 5)] == [15010, 15011, 15012, 15013]
+    assert ports["west/carrier-bes/member-carrier-1"] == 15010
+
+
+def test_assigned_p2p_ports_are_used() -> None:
+    assigned_ports = {("east", "supplychain-bes", f"validator-{i}"): 16000 + i for i in range(1, 5)}
+    assigned_ports |= {
+        ("east", "supplychain-bes", "member-supplychain-1"): 1,
+        ("west", "carrier-bes", "member-carrier-1"): 2,
+    }
+    planned = {s.id: s for s in steps(besu(), assigned_ports) if isinstance(s, ReleaseStep)}
     assert planned[f"{FOUNDER}/validator-3"].values["global"]["proxy"]["p2p"] == 16003
 
 
-def test_the_ws_mapping_is_dropped_without_ambassador() -> None:
-    """Rendered for every gateway, refused by clusters without the CRDs."""
-    for gateway, dropped, kinds in (("none", True, set()), ("ambassador", False, {"Mapping"})):
-        node = releases(besu(gateway))[f"{FOUNDER}/validator-1"]
-        assert (DROP_WS_MAPPING in node.patches) is dropped
-        assert {m["kind"] for m in manifests(node)} & {"Mapping"} == kinds
-        assert {e.ref.kind for e in node.expects} & {"Mapping"} == kinds
+@pytest.mark.parametrize(
+    ("gateway", "is_dropped", "kinds"),
+    [("none", True, set()), ("ambassador", False, {"Mapping"})],
+    ids=["no-gateway", "ambassador"],
+)
+def test_websocket_mapping_is_dropped_without_ambassador(gateway: str, is_dropped: bool, kinds: set[str]) -> None:
+    """The chart renders the Mapping for every gateway, but a cluster without Ambassador's CRDs rejects it."""
+    node = plan_releases(besu(gateway))[f"{FOUNDER}/validator-1"]
+    assert (DROP_WS_MAPPING in node.patches) is is_dropped
+    assert {m["kind"] for m in manifests(node)} & {"Mapping"} == kinds
+    assert {e.ref.kind for e in node.expects} & {"Mapping"} == kinds
 
 
-def test_besu_can_read_its_configuration() -> None:
+def test_transaction_pool_capacity_overrides_the_charts_default() -> None:
     """The chart's default of 12 bytes for the transaction pool rejects every transaction."""
-    member = releases(besu())[f"{FOUNDER}/member-supplychain-1"]
+    member = plan_releases(besu())[f"{FOUNDER}/member-supplychain-1"]
     (written,) = (m["data"]["config.toml"] for m in manifests(member) if "config.toml" in m.get("data", {}))
     assert tomllib.loads(written)["tx-pool-layer-max-capacity"] == 12_500_000
 
 
 @pytest.mark.parametrize("number", [999_999, 1_000_000, 4_503_599_627_370_476])
-def test_a_large_chain_id_arrives_digit_by_digit(number: int) -> None:
-    genesis = releases(besu(platform={"chain_id": number}))[f"{FOUNDER}/genesis"]
+def test_large_chain_id_is_not_rendered_in_scientific_notation(number: int) -> None:
+    genesis = plan_releases(besu(platform={"chain_id": number}))[f"{FOUNDER}/genesis"]
     (job,) = (m for m in manifests(genesis) if m["metadata"]["name"] == "besu-genesis-init")
     assert f"--chainID {number} " in job["spec"]["template"]["spec"]["containers"][0]["args"][0]
 
 
-def test_image_is_the_version_asked_for() -> None:
-    node = releases(besu(platform={"version": "24.1.0"}))[f"{FOUNDER}/validator-1"]
+def test_image_tag_is_the_version_in_the_preset() -> None:
+    node = plan_releases(besu(platform={"version": "24.1.0"}))[f"{FOUNDER}/validator-1"]
     assert node.values["image"]["besu"]["tag"] == "24.1.0"
 
 
 def test_uninstalling_leaves_keys_and_genesis_with_the_chain_data() -> None:
     """They are removed together, with --purge-data."""
     network = besu("none", platform={"transaction_manager": "tessera"})
-    found = releases(network)
-    assert found[f"{FOUNDER}/genesis"].values["settings"]["removeGenesisOnDelete"] is False
-    member = found[f"{FOUNDER}/member-supplychain-1"]
+    releases = plan_releases(network)
+    assert releases[f"{FOUNDER}/genesis"].values["settings"]["removeGenesisOnDelete"] is False
+    member = releases[f"{FOUNDER}/member-supplychain-1"]
     assert member.values["node"]["removeKeysOnDelete"] is False
     assert member.values["tessera"]["tessera"]["removeKeysOnDelete"] is False
 
 
-def test_tessera_stands_beside_members_only() -> None:
-    found = releases(besu("none", platform={"transaction_manager": "tessera"}))
-    enabled = {name for name, s in found.items() if s.chart == "besu-node" and s.values["tessera"]["enabled"]}
+def test_tessera_is_enabled_only_for_member_nodes() -> None:
+    releases = plan_releases(besu("none", platform={"transaction_manager": "tessera"}))
+    enabled = {name for name, s in releases.items() if s.chart == "besu-node" and s.values["tessera"]["enabled"]}
     assert enabled == {f"{FOUNDER}/member-supplychain-1", "east/carrier-bes/member-carrier-1"}
 
 
-def test_tessera_without_vault_speaks_plainly() -> None:
-    """STRICT needs certificates from Vault; its volumes use the node's StorageClass (A2.2)."""
-    found = releases(besu("none", platform={"transaction_manager": "tessera"}))
-    values = found["east/carrier-bes/member-carrier-1"].values
+def test_tessera_uses_plain_http_without_vault() -> None:
+    """TLS mode STRICT needs certificates from Vault. Tessera's volumes use the node's StorageClass."""
+    releases = plan_releases(besu("none", platform={"transaction_manager": "tessera"}))
+    values = releases["east/carrier-bes/member-carrier-1"].values
     assert values["tls"] == {"enabled": False}
     assert values["tessera"]["tessera"]["tlsMode"] == "OFF"
     assert values["tessera"]["storage"]["enabled"] is False
     assert values["tessera"]["tessera"]["peerNodes"] == [
         {"url": "http://tessera-member-supplychain-1.supplychain-bes:9000"}
     ]
-    first = found[f"{FOUNDER}/member-supplychain-1"].values["tessera"]["tessera"]
+    first = releases[f"{FOUNDER}/member-supplychain-1"].values["tessera"]["tessera"]
     assert "peerNodes" not in first
 
 
-def test_one_tls_job_in_a_namespace() -> None:
-    """The tls sub-chart's names are fixed: the first member has it, the others use its Secret."""
-    network = besu(organizations=members(2), platform={"transaction_manager": "tessera"}, vault=VAULT)
-    found = releases(network)
-    first, second = (found[f"{FOUNDER}/member-supplychain-{i}"] for i in (1, 2))
+def test_members_of_a_namespace_share_the_first_members_tls_certificate() -> None:
+    """The tls subchart has fixed object names, so it can be installed only once in a namespace."""
+    network = besu(organizations=make_organizations(2), platform={"transaction_manager": "tessera"}, vault=VAULT)
+    releases = plan_releases(network)
+    first, second = (releases[f"{FOUNDER}/member-supplychain-{i}"] for i in (1, 2))
     assert (first.values["tls"]["enabled"], second.values["tls"]["enabled"]) == (True, False)
     assert second.values["tessera"]["tessera"]["tlsMode"] == "STRICT"
     endpoint = second.endpoints[-1]
@@ -206,16 +226,16 @@ def test_one_tls_job_in_a_namespace() -> None:
     assert first.endpoints[-1].certificate_names == ()
 
 
-def test_tessera_is_known_by_its_name_at_the_gateway() -> None:
+def test_tessera_connects_to_its_peers_through_their_gateway() -> None:
     network = besu(platform={"transaction_manager": "tessera"}, vault=VAULT)
-    values = releases(network)["west/carrier-bes/member-carrier-1"].values["tessera"]["tessera"]
+    values = plan_releases(network)["west/carrier-bes/member-carrier-1"].values["tessera"]["tessera"]
     assert values["port"] == 443
     assert values["peerNodes"] == [{"url": "https://member-supplychain-1.east.example.test:443"}]
 
 
-def test_endpoints_behind_ambassador() -> None:
-    """No dot before rpc and ws."""
-    node = releases(besu())["west/carrier-bes/member-carrier-1"]
+def test_endpoints_behind_ambassador_have_public_host_names() -> None:
+    """The chart appends `rpc` and `ws` to the node's name without a dot."""
+    node = plan_releases(besu())["west/carrier-bes/member-carrier-1"]
     assert [(e.host, e.port, e.probe, e.exposed) for e in node.endpoints] == [
         ("member-carrier-1rpc.west.example.test", 80, "json-rpc", True),
         ("member-carrier-1ws.west.example.test", 80, "ws", True),
@@ -224,8 +244,8 @@ def test_endpoints_behind_ambassador() -> None:
     assert node.endpoints[0].service == "besu-node-member-carrier-1.carrier-bes:8545"
 
 
-def test_endpoints_without_a_gateway_are_the_clusters_own() -> None:
-    node = releases(besu("none"))["east/carrier-bes/member-carrier-1"]
+def test_endpoints_without_a_gateway_are_cluster_internal() -> None:
+    node = plan_releases(besu("none"))["east/carrier-bes/member-carrier-1"]
     host = "besu-node-member-carrier-1.carrier-bes.svc.cluster.local"
     assert [(e.host, e.port, e.exposed) for e in node.endpoints] == [
         (host, 8545, False),
@@ -234,83 +254,103 @@ def test_endpoints_without_a_gateway_are_the_clusters_own() -> None:
     ]
 
 
-# ---------------------------------------------------------------- what platforms share (groundwork)
+# ---------------------------------------------------------------- behaviour that all platforms share
 
 
-def test_one_vault_path_per_organization() -> None:
-    """A login path shared by two namespaces works for the last one only."""
-    network = besu(vault=VAULT)
-    vaults = {s.namespace: s.values["global"]["vault"] for s in releases(network).values()}
+def test_each_organization_has_its_own_vault_paths() -> None:
+    """If two namespaces share an auth path, only the last one can log in."""
+    vaults = {s.namespace: s.values["global"]["vault"] for s in plan_releases(besu(vault=VAULT)).values()}
     assert {v["authPath"] for v in vaults.values()} == {"net-supplychain", "net-carrier"}
     assert {v["secretPrefix"] for v in vaults.values()} == {"data/net-supplychain", "data/net-carrier"}
-    genesis = releases(network)[f"{FOUNDER}/genesis"].values["global"]
-    assert genesis["vault"]["network"] == "besu"
-    assert genesis["cluster"]["kubernetesUrl"] == ClusterFact("server")
-    known = besu(vault={**VAULT, "kubernetes_urls": {"east": "https://api.east"}})
-    assert releases(known)[f"{FOUNDER}/genesis"].values["global"]["cluster"]["kubernetesUrl"] == "https://api.east"
 
 
-def test_secrets_that_charts_expect() -> None:
-    """Vault's CA under both keys that charts ask for."""
-    found = [s for s in steps(besu(vault=VAULT, registry=REGISTRY)) if isinstance(s, SecretStep)]
-    ours = {s.name: s for s in found if s.cluster == "east"}
-    assert ours["roottoken"].data == (("token", SecretValue(env="TOKEN")),)
-    assert [key for key, _ in ours["vault-ca"].data] == ["ca.crt.pem", "ca-crt.pem"]
-    assert ours["regcred"].secret_type == "kubernetes.io/dockerconfigjson"
-    genesis = releases(besu(vault=VAULT, registry=REGISTRY))[f"{FOUNDER}/genesis"]
-    assert {s.id for s in ours.values()} <= set(genesis.needs)
+def test_vault_values_name_the_platform_and_default_to_the_clusters_api_server() -> None:
+    values = plan_releases(besu(vault=VAULT))[f"{FOUNDER}/genesis"].values["global"]
+    assert values["vault"]["network"] == "besu"
+    assert values["cluster"]["kubernetesUrl"] == ClusterFact("server")
+
+
+def test_vault_uses_the_kubernetes_url_in_the_preset() -> None:
+    network = besu(vault={**VAULT, "kubernetes_urls": {"east": "https://api.east"}})
+    values = plan_releases(network)[f"{FOUNDER}/genesis"].values["global"]
+    assert values["cluster"]["kubernetesUrl"] == "https://api.east"
+
+
+def test_vault_and_registry_secrets_are_created_before_the_genesis() -> None:
+    """Vault's CA is stored under two keys, because the charts differ in which one they read."""
+    secrets = [s for s in steps(besu(vault=VAULT, registry=REGISTRY)) if isinstance(s, SecretStep)]
+    east_secrets = {s.name: s for s in secrets if s.cluster == "east"}
+    assert east_secrets["roottoken"].data == (("token", SecretValue(env="TOKEN")),)
+    assert [key for key, _ in east_secrets["vault-ca"].data] == ["ca.crt.pem", "ca-crt.pem"]
+    assert east_secrets["regcred"].secret_type == "kubernetes.io/dockerconfigjson"
+    genesis = plan_releases(besu(vault=VAULT, registry=REGISTRY))[f"{FOUNDER}/genesis"]
+    assert {s.id for s in east_secrets.values()} <= set(genesis.needs)
+
+
+def test_no_secrets_are_planned_without_vault_or_a_registry() -> None:
     assert not [s for s in steps(besu()) if isinstance(s, SecretStep)]
 
 
-def test_pull_secret_reaches_sub_charts_too() -> None:
-    """Sub-charts do not inherit image.pullSecret."""
+def test_pull_secret_is_also_set_for_subcharts() -> None:
+    """Subcharts do not inherit image.pullSecret."""
     network = besu("none", platform={"transaction_manager": "tessera"}, registry=REGISTRY)
-    values = releases(network)[f"{FOUNDER}/member-supplychain-1"].values
+    values = plan_releases(network)[f"{FOUNDER}/member-supplychain-1"].values
     assert values["image"]["pullSecret"] == values["tessera"]["image"]["pullSecret"] == "regcred"
-    genesis = releases(network)[f"{FOUNDER}/genesis"].values
+    genesis = plan_releases(network)[f"{FOUNDER}/genesis"].values
     assert genesis["bevel-vault-mgmt"]["image"]["pullSecret"] == "regcred"
 
 
 @pytest.mark.parametrize(
     ("cluster", "provider", "provisioner", "parameters"),
     [
-        ({"provider": "gcp"}, "gcp", None, None),
-        (
+        pytest.param({"provider": "gcp"}, "gcp", None, None, id="known-provider"),
+        pytest.param(
             {"provider": "kind"},
             "kind",
             ClusterFact("provisioner"),
             {"kind": ClusterFact("parameters")},
+            id="unknown-provider",
         ),
-        (
+        pytest.param(
             {"provider": "aws", "storage": {"class": "fast"}},
             "other",
             ClusterFact("provisioner", "fast"),
             {"other": ClusterFact("parameters", "fast")},
+            id="storage-class",
         ),
-        (
+        pytest.param(
             {"provider": "aws", "storage": {"provisioner": "ebs.csi.aws.com", "parameters": {"type": "gp3"}}},
             "other",
             "ebs.csi.aws.com",
             {"other": {"type": "gp3"}},
+            id="provisioner-with-parameters",
         ),
-        ({"provider": "other", "storage": {"provisioner": "csi.example"}}, "other", "csi.example", None),
+        pytest.param(
+            {"provider": "other", "storage": {"provisioner": "csi.example"}},
+            "other",
+            "csi.example",
+            None,
+            id="provisioner-only",
+        ),
     ],
 )
-def test_storage(cluster: dict[str, Any], provider: str, provisioner: Any, parameters: Any) -> None:
-    """No provisioner is rendered for providers that Bevel does not know: the cluster's default serves."""
+def test_storage_values_follow_the_clusters_provider_and_settings(
+    cluster: dict[str, Any], provider: str, provisioner: Any, parameters: Any
+) -> None:
+    """Bevel renders no provisioner for a provider that it does not know, so that of the default StorageClass is used."""
     clusters = [{"name": "east", "context": "c", **cluster}]
-    node = releases(besu("none", clusters=clusters))[f"{FOUNDER}/validator-1"]
+    node = plan_releases(besu("none", clusters=clusters))[f"{FOUNDER}/validator-1"]
     assert node.values["global"]["cluster"]["provider"] == provider
     assert node.values["storage"].get("provisioner") == provisioner
     assert node.values["storage"].get("parameters") == parameters
-    # node-local provisioners accept nothing else, and zones meet
+    # Node-local provisioners require this mode, and it puts the volume in the pod's zone.
     assert node.values["storage"]["volumeBindingMode"] == "WaitForFirstConsumer"
 
 
-def test_placement_is_a_patch_and_values_for_it() -> None:
-    """Bevel's charts have no such values."""
+def test_placement_is_applied_to_every_pod_by_a_chart_patch() -> None:
+    """Bevel's charts have no values for node selectors or tolerations."""
     placement = {"node_selector": {"pool": "ledger"}, "tolerations": [{"key": "x", "operator": "Exists"}]}
-    for step in releases(besu("none", placement=placement)).values():
+    for step in plan_releases(besu("none", placement=placement)).values():
         assert "pod-placement" in step.patches
         assert step.values["global"]["placement"] == {
             "nodeSelector": {"pool": "ledger"},
@@ -319,34 +359,35 @@ def test_placement_is_a_patch_and_values_for_it() -> None:
         pods = [m["spec"]["template"]["spec"] for m in manifests(step) if "template" in m.get("spec", {})]
         assert pods
         assert all(pod["nodeSelector"] == {"pool": "ledger"} for pod in pods)
-    plain = releases(besu("none"))[f"{FOUNDER}/genesis"]
-    assert plain.patches == ()
-    assert "placement" not in plain.values["global"]
 
 
-def test_steps_of_others_are_planned_but_not_ours() -> None:
+def test_genesis_is_not_patched_without_placement() -> None:
+    genesis = plan_releases(besu("none"))[f"{FOUNDER}/genesis"]
+    assert genesis.patches == ()
+    assert "placement" not in genesis.values["global"]
+
+
+def test_steps_of_an_unmanaged_organization_are_planned_as_unmanaged() -> None:
     organizations = [
         {"name": "supplychain", "cluster": "east", "besu": {"validators": 4, "members": 1}},
         {"name": "carrier", "cluster": "west", "managed": False},
     ]
-    found = {s.id: s.managed for s in steps(besu(organizations=organizations))}
-    assert found["west/carrier-bes"] is False
-    assert found["west/carrier-bes/member-carrier-1"] is False
-    assert found["handoff/genesis/supplychain->carrier"] is False
-    assert found[f"{FOUNDER}/validator-1"] is True
+    is_managed = {s.id: s.managed for s in steps(besu(organizations=organizations))}
+    assert is_managed["west/carrier-bes"] is False
+    assert is_managed["west/carrier-bes/member-carrier-1"] is False
+    assert is_managed["handoff/genesis/supplychain->carrier"] is False
+    assert is_managed[f"{FOUNDER}/validator-1"] is True
 
 
-def test_account_password_is_a_reference() -> None:
+def test_account_password_is_planned_as_a_secret_reference() -> None:
     network = as_open(besu("none", platform={"transaction_manager": "tessera", "account_password": {"env": "PW"}}))
-    found, wanted = releases(network), SecretValue(env="PW", word=True)  # scripts take it unquoted (A3 Q4)
-    assert found[f"{FOUNDER}/genesis"].values["rawGenesisConfig"]["blockchain"]["accountPassword"] == wanted
-    member = found[f"{FOUNDER}/member-supplychain-1"].values
-    assert member["node"]["besu"]["account"]["password"] == wanted
-    assert member["tessera"]["tessera"]["password"] == wanted
+    releases, password = plan_releases(network), SecretValue(env="PW", word=True)  # the scripts don't quote it
+    assert releases[f"{FOUNDER}/genesis"].values["rawGenesisConfig"]["blockchain"]["accountPassword"] == password
+    member = releases[f"{FOUNDER}/member-supplychain-1"].values
+    assert member["node"]["besu"]["account"]["password"] == password
+    assert member["tessera"]["tessera"]["password"] == password
 
 
 def test_another_platforms_network_is_refused() -> None:
-    from tests.platforms.networks import fabric
-
     with pytest.raises(TypeError, match="fabric"):
         steps(fabric())

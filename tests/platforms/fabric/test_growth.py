@@ -1,4 +1,4 @@
-"""A Fabric network that gets a channel after its genesis: what is handed over waits for what makes it."""
+"""Changes to a running Fabric network: adding a channel, and changing the Fabric version."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bevel_tui.records.steps import HandoffStep
 from tests.platforms.networks import fabric
 
 
-def network(version: str, *channels: str) -> Network:
+def make_network(version: str, *channels: str) -> Network:
     return fabric(
         platform={"version": version, "channels": [{"name": name} for name in channels]},
         organizations=[
@@ -23,20 +23,26 @@ def network(version: str, *channels: str) -> Network:
 
 
 @pytest.mark.parametrize("version", ["2.2.2", "2.5.4"])
-def test_later_channel_uses_its_own_genesis(version: str) -> None:
-    before = network(version, "a")
-    planned = {step.id: step for step in steps(network(version, "a", "a-b"), RecordedState(before, before, {}), {})}
+def test_handoffs_of_an_added_channel_wait_for_its_own_genesis(version: str) -> None:
+    before = make_network(version, "a")
+    planned = {
+        step.id: step for step in steps(make_network(version, "a", "a-b"), RecordedState(before, before, {}), {})
+    }
     later, first = "east/supplychain-net/genesis-a-b", "east/supplychain-net/genesis"
     assert {later, first} <= set(planned)
-    handed = [s for s in planned.values() if isinstance(s, HandoffStep) and s.source.name.startswith(("a-", "sys"))]
-    assert handed
-    for step in handed:
-        of_later = step.source.name.startswith("a-b-")
-        assert (later in step.needs, first in step.needs) == (of_later, not of_later), step.id
+    handoffs = [s for s in planned.values() if isinstance(s, HandoffStep) and s.source.name.startswith(("a-", "sys"))]
+    assert handoffs
+    for step in handoffs:
+        is_for_added_channel = step.source.name.startswith("a-b-")
+        assert (later in step.needs, first in step.needs) == (is_for_added_channel, not is_for_added_channel), step.id
 
 
-def test_the_flow_of_a_network_is_for_good() -> None:
-    old, new = network("2.2.2", "a"), network("2.5.4", "a")
-    (found,) = [c for c in list_effects(RecordedState(old, old, {}), new) if c.path == "platform.version"]
-    assert (found.before, found.after, found.kind) == ("2.2", "2.5", "never")
-    assert list_effects(RecordedState.of(new), new) == ()
+def test_changing_from_fabric_2_2_to_2_5_is_never_allowed() -> None:
+    old, new = make_network("2.2.2", "a"), make_network("2.5.4", "a")
+    (effect,) = [c for c in list_effects(RecordedState(old, old, {}), new) if c.path == "platform.version"]
+    assert (effect.before, effect.after, effect.kind) == ("2.2", "2.5", "never")
+
+
+def test_unchanged_network_has_no_effects() -> None:
+    network = make_network("2.5.4", "a")
+    assert list_effects(RecordedState.of(network), network) == ()

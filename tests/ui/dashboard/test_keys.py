@@ -32,32 +32,32 @@ from tests.ui.snapshot import picture, read_log, running, settle
 
 
 async def press(pilot: Pilot, *keys: str) -> None:
-    """Press keys, each after the effect of the one before."""
+    """Press keys, waiting for the screen to settle after each."""
     for key in keys:
         await pilot.press(key)
         await settle(pilot)
 
 
-async def first_place(pilot: Pilot, query: str) -> None:
-    """Until the list of places has answered the query."""
-    places = pilot.app.screen.query_one(CommandList)
+async def wait_for_first_result(pilot: Pilot, query: str) -> None:
+    """Wait until the first result in the command palette matches the query."""
+    results = pilot.app.screen.query_one(CommandList)
     for _ in range(100):
         if (
-            places.option_count
-            and query.rsplit(maxsplit=1)[-1].lower() in str(places.get_option_at_index(0).prompt).lower()
+            results.option_count
+            and query.rsplit(maxsplit=1)[-1].lower() in str(results.get_option_at_index(0).prompt).lower()
         ):
             return
         await pilot.pause(0.05)
-    raise AssertionError(f"no place for {query!r}:\n{picture(pilot.app)}")
+    raise AssertionError(f"no result for {query!r}:\n{picture(pilot.app)}")
 
 
 async def go_to(pilot: Pilot, query: str) -> None:
-    """Type `:` and a query, and take the first place."""
+    """Type `:` and a query, and select the first result."""
     await press(pilot, "colon")
     pilot.app.post_message(events.Paste(query[:-1]))  # each typed letter would start a search and redraw the list
     await settle(pilot)
     await press(pilot, query[-1])
-    await first_place(pilot, query)
+    await wait_for_first_result(pilot, query)
     await press(pilot, "enter")
 
 
@@ -142,8 +142,13 @@ async def test_row_keys_show_yaml_state_and_logs(key, tab):
         await press(pilot, "1", key)
         assert isinstance(pilot.app.screen, ObjectScreen)
         assert pilot.app.screen.query_one(ContentSwitcher).current == tab
-        await press(pilot, "escape", "colon", "escape")
-        await press(pilot, "5", "down", "enter", key)  # the first row is a release: its workload is shown
+
+
+@pytest.mark.parametrize("key", ["Y", "d", "l"])
+async def test_row_key_on_a_release_opens_its_workload(key):
+    async with dashboard(Played(image_gone())) as (pilot, _):
+        await press(pilot, "colon", "escape")  # the keys must still work after the command palette was closed
+        await press(pilot, "5", "down", "enter", key)  # the first row is a release
         assert isinstance(pilot.app.screen, ObjectScreen)
         assert pilot.app.screen.subject.kind == "Job"
 
@@ -204,7 +209,7 @@ async def test_one_container_is_chosen():
         await press(pilot, "K")
         await settle(pilot)
         await press(pilot, *"sidecar")
-        await first_place(pilot, "sidecar")
+        await wait_for_first_result(pilot, "sidecar")
         await press(pilot, "enter")
         assert log.line_count == 3
 
@@ -243,7 +248,7 @@ async def test_the_copied_prompt_has_the_finding_and_no_secret(monkeypatch):
     monkeypatch.setattr(network_screen, "read_secret_values", read_secret_values)
     async with dashboard(Played(image_gone())) as (pilot, _):
         await press(pilot, "ctrl+p", *"prompt")
-        await first_place(pilot, "prompt")
+        await wait_for_first_result(pilot, "prompt")
         await press(pilot, "enter", "enter")
         assert "POD-IMG-NOTFOUND" in pilot.app.clipboard
         assert "hyperledger/besu:23.10.99" not in pilot.app.clipboard

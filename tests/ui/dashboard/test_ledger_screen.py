@@ -1,4 +1,4 @@
-"""The page of the ledger: what it shows, opens and copies."""
+"""The ledger screen: what it shows, opens and copies."""
 
 from __future__ import annotations
 
@@ -25,17 +25,17 @@ Compare = Callable[[Pilot[Any], str], None]
 
 
 @pytest.fixture(autouse=True)
-def _play_the_ledger(monkeypatch: pytest.MonkeyPatch) -> None:
+def _use_recorded_ledger(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ledger_screen, "follow_ledger", play)
 
 
-async def refuse(network: Any, query: Any, **_options: Any) -> Any:
+async def deny_access(network: Any, query: Any, **_options: Any) -> Any:
     raise BevelError(Code.ACCESS_DENIED, "The ledger cannot be read: pods are not allowed.", remedy="Allow them.")
     yield
 
 
 async def open_screen(pilot: Pilot[Any]) -> LedgerScreen:
-    """The screen after it has drawn all entries."""
+    """Return the ledger screen once it has drawn all entries."""
     screen = pilot.app.screen
     assert isinstance(screen, LedgerScreen)
     await settle(pilot)
@@ -52,7 +52,7 @@ async def test_ledger_shows_nodes_activity_and_blocks(size: tuple[int, int], sna
         snapshot(pilot, "ledger")
 
 
-async def test_enter_opens_a_transaction_and_y_copies_it(snapshot: Compare) -> None:
+async def test_transaction_can_be_found_opened_and_copied(snapshot: Compare) -> None:
     async with running(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
         screen = await open_screen(pilot)
         await pilot.press("slash", *"reverted", "enter")
@@ -71,8 +71,8 @@ async def test_enter_opens_a_transaction_and_y_copies_it(snapshot: Compare) -> N
         assert pilot.app.clipboard == TRANSFER.id
 
 
-async def test_ledger_that_cannot_be_read_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(ledger_screen, "follow_ledger", refuse)
+async def test_unreadable_ledger_shows_the_error_and_its_remedy(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(ledger_screen, "follow_ledger", deny_access)
     app = BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0)
     async with running(app, (120, 40)) as pilot:
         await open_screen(pilot)
@@ -89,7 +89,7 @@ async def test_ledger_of_simulated_clusters_is_marked() -> None:
         assert "simulated" in picture(pilot.app).splitlines()[0]
 
 
-async def test_empty_blocks_are_folded_until_e_is_pressed() -> None:
+async def test_empty_blocks_are_folded_until_z_is_pressed() -> None:
     async with running(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
         table = (await open_screen(pilot)).query_one("#ledger-blocks", Table)
         assert table.row_count == 11 + 20
@@ -97,21 +97,21 @@ async def test_empty_blocks_are_folded_until_e_is_pressed() -> None:
         assert table.row_count == 100 + 10
 
 
-async def test_a_hash_that_is_not_listed_is_asked_of_the_nodes(monkeypatch: pytest.MonkeyPatch) -> None:
-    old = replace(TRANSFER, id="0x" + "ab" * 32)
+async def test_search_for_an_unlisted_hash_queries_the_nodes(monkeypatch: pytest.MonkeyPatch) -> None:
+    unlisted = replace(TRANSFER, id="0x" + "ab" * 32)
 
     async def open_entry(network: Any, name: str, **options: Any) -> LedgerTransaction | None:
-        return old if name == old.id else None
+        return unlisted if name == unlisted.id else None
 
     monkeypatch.setattr(ledger_screen, "open_ledger_entry", open_entry)
     async with running(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
         await open_screen(pilot)
         await pilot.press("slash")
         await settle(pilot)
-        pilot.app.focused.value = old.id
+        pilot.app.focused.value = unlisted.id
         await settle(pilot)
         await pilot.press("enter")
         while not isinstance(pilot.app.screen, EntryScreen):
             await settle(pilot)
         await settle(pilot)
-        assert old.id in picture(pilot.app)
+        assert unlisted.id in picture(pilot.app)

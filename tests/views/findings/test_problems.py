@@ -1,3 +1,5 @@
+"""How problems are merged, formatted and wrapped for the screen."""
+
 import io
 
 from bevel_tui.cli.output.errors import show
@@ -22,7 +24,7 @@ def test_a_ledger_finding_names_its_node_or_its_network():
     assert from_finding(of_network).places == ("the ledger of trade",)
 
 
-def test_a_narrow_screen_loses_no_word_of_a_problem():
+def test_problem_is_wrapped_to_a_narrow_screen_without_losing_words():
     problem = Problem("cause " * 20, "remedy " * 20, command="kubectl get pods " + "--flag " * 12)
     lines = ["".join(text for text, _ in line) for line in draw_problem(problem, Canvas(40))]
     assert max(map(len, lines)) <= 40

@@ -1,4 +1,4 @@
-"""Scheduling, in virtual time: order, failure domains, slots, budgets and both stages of a stop."""
+"""The task scheduler, in virtual time: dependencies, failures, concurrency slots, timeouts and cancellation."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bevel_tui.records.problem import Problem
 
 @st.composite
 def graphs(draw: st.DrawFn) -> tuple[list[Task], dict[str, float], set[str]]:
-    """Random acyclic graphs in a legal order, a duration per task (whole seconds) and a set that fails."""
+    """Generate tasks in dependency order, the duration of each in whole seconds, and the IDs of those that fail."""
     count = draw(st.integers(1, 14))
     tasks, durations = [], {}
     for index in range(count):
@@ -27,8 +27,8 @@ def graphs(draw: st.DrawFn) -> tuple[list[Task], dict[str, float], set[str]]:
     return tasks, durations, failing
 
 
-def virtual(coroutine) -> None:  # type: ignore[no-untyped-def]
-    """Run a coroutine in an event loop whose time passes at once."""
+def run_in_virtual_time(coroutine) -> None:  # type: ignore[no-untyped-def]
+    """Run a coroutine in an event loop whose clock skips every wait."""
     loop = looptime.new_event_loop(start=0)
     try:
         loop.run_until_complete(coroutine)
@@ -38,7 +38,7 @@ def virtual(coroutine) -> None:  # type: ignore[no-untyped-def]
 
 @settings(max_examples=150, deadline=None)
 @given(graphs())
-def test_executor_respects_needs_and_skips_only_dependants(graph) -> None:  # type: ignore[no-untyped-def]
+def test_tasks_start_after_their_dependencies_and_a_failure_skips_only_dependants(graph) -> None:  # type: ignore[no-untyped-def]
     tasks, durations, failing = graph
     starts: dict[str, float] = {}
     ends: dict[str, float] = {}
@@ -48,35 +48,35 @@ def test_executor_respects_needs_and_skips_only_dependants(graph) -> None:  # ty
         starts[task.id] = now()
         await asyncio.sleep(durations[task.id])
         ends[task.id] = now()
-        return Result("failed", problem=Problem("told to")) if task.id in failing else Result("ok")
+        return Result("failed", problem=Problem("injected failure")) if task.id in failing else Result("ok")
 
     async def check() -> None:
         results = await execute(tasks, perform)
         by_id = {task.id: task for task in tasks}
 
-        def doomed(task: Task) -> bool:
-            return any(need in failing or doomed(by_id[need]) for need in task.needs)
+        def has_failed_dependency(task: Task) -> bool:
+            return any(need in failing or has_failed_dependency(by_id[need]) for need in task.needs)
 
-        earliest: dict[str, float] = {}
+        expected_ends: dict[str, float] = {}
         for task in tasks:
-            if doomed(task):
+            if has_failed_dependency(task):
                 assert results[task.id].outcome == "skipped"
                 assert task.id not in starts
                 assert (results[task.id].reason or "").removeprefix("needs ") in failing
                 continue
             assert results[task.id].outcome == ("failed" if task.id in failing else "ok")
             assert all(ends[need] <= starts[task.id] for need in task.needs)
-            begin = max((earliest[need] for need in task.needs), default=0.0)
-            assert starts[task.id] == begin
-            earliest[task.id] = begin + durations[task.id]
-        assert asyncio.get_running_loop().time() == max(earliest.values(), default=0.0)
+            expected_start = max((expected_ends[need] for need in task.needs), default=0.0)
+            assert starts[task.id] == expected_start
+            expected_ends[task.id] = expected_start + durations[task.id]
+        assert asyncio.get_running_loop().time() == max(expected_ends.values(), default=0.0)
 
-    virtual(check())
+    run_in_virtual_time(check())
 
 
 @settings(max_examples=150, deadline=None)
 @given(graphs(), st.randoms(use_true_random=False))
-def test_a_part_that_is_enough_starts_dependants_and_outlives_failures(graph, random) -> None:  # type: ignore[no-untyped-def]
+def test_task_that_needs_only_a_part_starts_early_even_if_its_dependency_fails_later(graph, random) -> None:  # type: ignore[no-untyped-def]
     plain, durations, failing = graph
     tasks = [Task(t.id, t.needs, parts={need: "half" for need in t.needs if random.random() < 0.5}) for t in plain]
     starts: dict[str, float] = {}
@@ -87,25 +87,25 @@ def test_a_part_that_is_enough_starts_dependants_and_outlives_failures(graph, ra
         hold.reached("half")
         hold.reached("half")
         await asyncio.sleep(durations[task.id] / 2)
-        return Result("failed", problem=Problem("told to")) if task.id in failing else Result("ok")
+        return Result("failed", problem=Problem("injected failure")) if task.id in failing else Result("ok")
 
     async def check() -> None:
         results = await execute(tasks, perform)
         for task in tasks:
-            never = [n for n in task.needs if n not in starts or (n in failing and n not in task.parts)]
-            if never:
+            unmet_needs = [n for n in task.needs if n not in starts or (n in failing and n not in task.parts)]
+            if unmet_needs:
                 assert results[task.id].outcome == "skipped"
                 assert task.id not in starts
                 continue
             assert results[task.id].outcome == ("failed" if task.id in failing else "ok")
-            there = [starts[n] + durations[n] / (2 if n in task.parts else 1) for n in task.needs]
-            assert starts[task.id] == max(there, default=0.0)
+            ready_times = [starts[n] + durations[n] / (2 if n in task.parts else 1) for n in task.needs]
+            assert starts[task.id] == max(ready_times, default=0.0)
 
-    virtual(check())
+    run_in_virtual_time(check())
 
 
 @pytest.mark.looptime(start=0)
-async def test_skipped_task_names_the_failed_need() -> None:
+async def test_task_that_times_out_after_its_dependency_failed_names_that_dependency() -> None:
     async def perform(task: Task, hold: TaskHold) -> Result:
         if task.id == "node":
             hold.reached("keys")
@@ -121,29 +121,29 @@ async def test_skipped_task_names_the_failed_need() -> None:
 
 @settings(max_examples=80, deadline=None)
 @given(graphs(), st.integers(1, 3))
-def test_slots_are_never_overbooked_and_nothing_is_lost(graph, limit: int) -> None:  # type: ignore[no-untyped-def]
+def test_all_tasks_finish_without_exceeding_the_slot_limit(graph, limit: int) -> None:  # type: ignore[no-untyped-def]
     tasks, durations, _ = graph
     tasks = [Task(task.id, task.needs, slots=("helm",)) for task in tasks]
-    inside = 0
+    running_count = 0
 
     async def perform(task: Task, hold: TaskHold) -> Result:
-        nonlocal inside
-        inside += 1
-        assert inside <= limit
+        nonlocal running_count
+        running_count += 1
+        assert running_count <= limit
         await asyncio.sleep(durations[task.id])
-        inside -= 1
+        running_count -= 1
         return Result("ok")
 
     async def check() -> None:
         results = await execute(tasks, perform, capacity={"helm": limit})
         assert {r.outcome for r in results.values()} == {"ok"}
 
-    virtual(check())
+    run_in_virtual_time(check())
 
 
 @settings(max_examples=80, deadline=None)
 @given(graphs(), st.integers(0, 40))
-def test_after_a_stop_no_task_starts_and_each_ends_once(graph, moment: int) -> None:  # type: ignore[no-untyped-def]
+def test_after_cancellation_no_task_starts_and_each_result_is_reported_once(graph, moment: int) -> None:  # type: ignore[no-untyped-def]
     tasks, durations, failing = graph
     endings: list[str] = []
     starts: dict[str, float] = {}
@@ -162,13 +162,13 @@ def test_after_a_stop_no_task_starts_and_each_ends_once(graph, moment: int) -> N
         assert sorted(endings) == sorted(results) == sorted(t.id for t in tasks)
         assert all(start <= moment + 0.5 for start in starts.values())
         for task_id in starts:
-            assert results[task_id].outcome in {"ok", "failed"}  # what was in flight was finished
+            assert results[task_id].outcome in {"ok", "failed"}  # running tasks are allowed to finish
 
-    virtual(check())
+    run_in_virtual_time(check())
 
 
 @pytest.mark.looptime(start=0)
-async def test_slots_given_back_early_let_the_next_one_start() -> None:
+async def test_releasing_a_slot_early_starts_the_next_task() -> None:
     log: list[tuple[str, float]] = []
 
     async def perform(task: Task, hold: TaskHold) -> Result:
@@ -222,7 +222,7 @@ async def test_second_cancel_ends_the_run_within_two_seconds() -> None:
         try:
             await asyncio.sleep(100)
         except asyncio.CancelledError:
-            if task.id == "deaf":
+            if task.id == "ignores-cancel":
                 await asyncio.sleep(100)
             raise
         return Result("ok")
@@ -231,7 +231,9 @@ async def test_second_cancel_ends_the_run_within_two_seconds() -> None:
     loop = asyncio.get_running_loop()
     loop.call_later(1, cancel.request)
     loop.call_later(3, cancel.request)
-    results = await execute([Task("deaf"), Task("polite"), Task("never", ("deaf",))], perform, cancel=cancel)
+    results = await execute(
+        [Task("ignores-cancel"), Task("obeys-cancel"), Task("never", ("ignores-cancel",))], perform, cancel=cancel
+    )
     assert loop.time() <= 5
     assert {r.outcome for r in results.values()} == {"cancelled"}
     assert results["never"].started is None
@@ -250,7 +252,7 @@ async def test_total_timeout_ends_running_tasks_and_skips_others() -> None:
     assert results["c"].outcome not in DONE
 
 
-async def test_a_need_that_does_not_come_before_is_refused() -> None:
+async def test_task_listed_before_its_dependency_is_rejected() -> None:
     async def perform(task: Task, hold: TaskHold) -> Result:
         return Result("ok")
 

@@ -21,11 +21,11 @@ def service(annotations=None, **spec):
     }
 
 
-def limited(*ranges, **spec):
+def service_with_ranges(*ranges, **spec):
     return service(loadBalancerSourceRanges=list(ranges), **spec)
 
 
-def admitting(*namespaces):
+def policy_admitting(*namespaces):
     condition = {"key": "kubernetes.io/metadata.name", "operator": "In", "values": list(namespaces)}
     return {"spec": {"ingress": [{"from": [{"namespaceSelector": {"matchExpressions": [condition]}}]}]}}
 
@@ -33,12 +33,38 @@ def admitting(*namespaces):
 @pytest.mark.parametrize(
     ("kind", "before", "after", "audience"),
     [
-        ("NetworkPolicy", admitting("bank"), admitting("bank", "shop"), "pods in namespace shop"),
-        ("NetworkPolicy", admitting("bank"), {"spec": {"ingress": [{}]}}, "any pod or address"),
-        ("NetworkPolicy", admitting("bank"), None, "any pod in the cluster"),
-        ("Service", service(type="ClusterIP"), limited("10.0.0.0/8"), "clients in 10.0.0.0/8"),
-        ("Service", service(), service(type="NodePort"), "anyone who can reach the Kubernetes nodes"),
-        ("Ingress", {"spec": {"rules": [{"host": "a"}]}}, {"spec": {}}, "anyone who can reach the gateway"),
+        pytest.param(
+            "NetworkPolicy",
+            policy_admitting("bank"),
+            policy_admitting("bank", "shop"),
+            "pods in namespace shop",
+            id="namespace-added",
+        ),
+        pytest.param(
+            "NetworkPolicy",
+            policy_admitting("bank"),
+            {"spec": {"ingress": [{}]}},
+            "any pod or address",
+            id="empty-policy-rule",
+        ),
+        pytest.param("NetworkPolicy", policy_admitting("bank"), None, "any pod in the cluster", id="policy-deleted"),
+        pytest.param(
+            "Service",
+            service(type="ClusterIP"),
+            service_with_ranges("10.0.0.0/8"),
+            "clients in 10.0.0.0/8",
+            id="load-balancer-with-ranges",
+        ),
+        pytest.param(
+            "Service", service(), service(type="NodePort"), "anyone who can reach the Kubernetes nodes", id="node-port"
+        ),
+        pytest.param(
+            "Ingress",
+            {"spec": {"rules": [{"host": "a"}]}},
+            {"spec": {}},
+            "anyone who can reach the gateway",
+            id="host-removed",
+        ),
     ],
 )
 def test_a_warning_says_who_gains_access(kind, before, after, audience):
@@ -47,52 +73,86 @@ def test_a_warning_says_who_gains_access(kind, before, after, audience):
     )
 
 
-def node_port(number):
+def node_port_service(number):
     return service(type="NodePort", ports=[{"port": 443, "nodePort": number}])
 
 
 @pytest.mark.parametrize(
     ("before", "after", "expected"),
     [
-        (service(), service(ports=[{"port": 443, "protocol": "TCP", "nodePort": 31000}]), []),
-        (limited("10.0.0.0/24"), service(), [MORE_ADDRESSES]),
-        (limited("10.0.0.0/24"), limited("10.0.0.0/24", "2001:db8::/32"), [MORE_ADDRESSES]),
-        (limited(" 10.0.0.1/8"), limited("10.1.0.0/16"), [NARROWS]),
-        (limited("10.0.0.0/8"), limited("10.0.0.0/8", type="NodePort"), [WARNS, MORE_ADDRESSES]),
-        (service(type="ClusterIP"), service(), [WARNS]),
-        (service(), service(type="ClusterIP"), [NARROWS]),
-        (service(), service(ports=[{"port": 443}, {"port": 443, "protocol": "UDP"}]), [OPENS]),
-        (node_port(30443), node_port(31443), [OPENS, NARROWS]),
-        (service(type="ClusterIP"), service(type="ClusterIP", externalIPs=["192.0.2.1"]), [WARNS]),
-        (service({SCHEME: "internal"}), service(), [WARNS]),
-        (service({SCHEME: "internal"}), service({SCHEME: "internet-facing"}), [WARNS]),
-        (service(), service({SCHEME: "internet-facing"}), [WARNS]),
-        (service(), service({SCHEME: "internal"}), []),
-        (service({"external-dns.alpha.kubernetes.io/hostname": "a.test"}), service(), []),
-        (service(type="ClusterIP"), service(type="ClusterIP", ports=[{"port": 8549}]), []),
-        (None, service(), [OPENS]),
-        (None, service(type="ClusterIP"), []),
-        (service(), None, []),
+        pytest.param(
+            service(), service(ports=[{"port": 443, "protocol": "TCP", "nodePort": 31000}]), [], id="defaults-filled-in"
+        ),
+        pytest.param(service_with_ranges("10.0.0.0/24"), service(), [MORE_ADDRESSES], id="ranges-removed"),
+        pytest.param(
+            service_with_ranges("10.0.0.0/24"),
+            service_with_ranges("10.0.0.0/24", "2001:db8::/32"),
+            [MORE_ADDRESSES],
+            id="range-added",
+        ),
+        pytest.param(
+            service_with_ranges(" 10.0.0.1/8"), service_with_ranges("10.1.0.0/16"), [NARROWS], id="range-narrowed"
+        ),
+        pytest.param(
+            service_with_ranges("10.0.0.0/8"),
+            service_with_ranges("10.0.0.0/8", type="NodePort"),
+            [WARNS, MORE_ADDRESSES],
+            id="ranges-lost-on-node-port",
+        ),
+        pytest.param(service(type="ClusterIP"), service(), [WARNS], id="to-load-balancer"),
+        pytest.param(service(), service(type="ClusterIP"), [NARROWS], id="to-cluster-ip"),
+        pytest.param(
+            service(), service(ports=[{"port": 443}, {"port": 443, "protocol": "UDP"}]), [OPENS], id="udp-port-added"
+        ),
+        pytest.param(node_port_service(30443), node_port_service(31443), [OPENS, NARROWS], id="node-port-changed"),
+        pytest.param(
+            service(type="ClusterIP"),
+            service(type="ClusterIP", externalIPs=["192.0.2.1"]),
+            [WARNS],
+            id="external-ip-added",
+        ),
+        pytest.param(service({SCHEME: "internal"}), service(), [WARNS], id="internal-scheme-removed"),
+        pytest.param(
+            service({SCHEME: "internal"}), service({SCHEME: "internet-facing"}), [WARNS], id="internal-to-public"
+        ),
+        pytest.param(service(), service({SCHEME: "internet-facing"}), [WARNS], id="public-scheme-added"),
+        pytest.param(service(), service({SCHEME: "internal"}), [], id="internal-scheme-added"),
+        pytest.param(
+            service({"external-dns.alpha.kubernetes.io/hostname": "a.test"}), service(), [], id="dns-annotation-removed"
+        ),
+        pytest.param(
+            service(type="ClusterIP"),
+            service(type="ClusterIP", ports=[{"port": 8549}]),
+            [],
+            id="cluster-ip-port-changed",
+        ),
+        pytest.param(None, service(), [OPENS], id="new-load-balancer"),
+        pytest.param(None, service(type="ClusterIP"), [], id="new-cluster-ip"),
+        pytest.param(service(), None, [], id="deleted"),
     ],
 )
-def test_services(before, after, expected):
+def test_service_change_is_classified_by_its_effect_on_access(before, after, expected):
     assert classify("Service", before, after) == expected
 
 
 @pytest.mark.parametrize(
     ("fields", "stays"),
-    [({}, True), ({"allocateLoadBalancerNodePorts": False}, False), ({"ports": [{"name": "new", "port": 443}]}, False)],
+    [
+        pytest.param({}, True, id="same-port"),
+        pytest.param({"allocateLoadBalancerNodePorts": False}, False, id="allocation-disabled"),
+        pytest.param({"ports": [{"name": "new", "port": 443}]}, False, id="port-renamed"),
+    ],
 )
-def test_node_ports_survive_the_switch_to_a_load_balancer(fields, stays):
+def test_switch_to_a_load_balancer_warns_if_node_ports_stay_open(fields, stays):
     live = service(type="NodePort", ports=[{"name": "tls", "port": 443, "nodePort": 30443}])
     wanted = {"kind": "Service", **service(**{"ports": [{"name": "tls", "port": 443}], **fields})}
     changes = classify("Service", live, predict_object(live, wanted, live))
     assert changes == [WARNS, ("node-ports-stay", "warning") if stays else NARROWS]
 
 
-def test_new_source_ranges_are_not_said_to_cover_node_ports():
+def test_message_about_new_source_ranges_says_that_node_ports_stay_open():
     ports = [{"port": 443, "nodePort": 30443}]
-    (change,) = compare_access("Service", service(ports=ports), limited("10.0.0.0/8", ports=ports))
+    (change,) = compare_access("Service", service(ports=ports), service_with_ranges("10.0.0.0/8", ports=ports))
     assert change.sentence == (
         "the gateway in cluster {cluster} accepts only 10.0.0.0/8 through its load balancer; "
         "its node ports stay open to anyone who can reach the Kubernetes nodes"
@@ -107,15 +167,20 @@ def route(*paths, annotations=None, **rule):
 @pytest.mark.parametrize(
     ("before", "after", "expected"),
     [
-        (route("/a", "/b"), route("/b"), []),
-        (route("/a"), route("/a", host="node.test"), []),
-        (route("/a"), route("/a", "/admin"), [WARNS]),
-        (route("/a", host="node.test"), route("/a"), [WARNS]),
-        (route("/a", annotations={"haproxy-ingress.github.io/auth-secret": "users"}), route("/a"), [WARNS]),
-        (None, route("/a"), [OPENS]),
+        pytest.param(route("/a", "/b"), route("/b"), [], id="path-removed"),
+        pytest.param(route("/a"), route("/a", host="node.test"), [], id="host-added"),
+        pytest.param(route("/a"), route("/a", "/admin"), [WARNS], id="path-added"),
+        pytest.param(route("/a", host="node.test"), route("/a"), [WARNS], id="host-removed"),
+        pytest.param(
+            route("/a", annotations={"haproxy-ingress.github.io/auth-secret": "users"}),
+            route("/a"),
+            [WARNS],
+            id="authentication-removed",
+        ),
+        pytest.param(None, route("/a"), [OPENS], id="new-ingress"),
     ],
 )
-def test_routes(before, after, expected):
+def test_ingress_change_is_classified_by_its_effect_on_access(before, after, expected):
     assert classify("Ingress", before, after) == expected
 
 
@@ -130,14 +195,18 @@ def rule(path, *filters, **conditions):
 @pytest.mark.parametrize(
     ("before", "after", "is_wider"),
     [
-        ([rule("/", LOGIN, REWRITE)], [rule("/", REWRITE)], True),
-        ([rule("/", LOGIN, REWRITE)], [rule("/", REWRITE, LOGIN)], True),
-        ([rule("/", headers=[TOKEN, TEAM])], [rule("/", headers=[TEAM])], True),
-        ([rule("/", queryParams=[TOKEN, TEAM])], [rule("/", queryParams=[TEAM])], True),
-        ([rule("/", headers=[TEAM])], [rule("/", headers=[TOKEN, TEAM])], False),
-        ([rule("/admin", LOGIN), rule("/")], [rule("/")], True),
-        ([rule("/admin", LOGIN), rule("/health")], [rule("/health")], False),
-        ([rule("/admin", LOGIN), rule("/", LOGIN)], [rule("/", LOGIN)], False),
+        pytest.param([rule("/", LOGIN, REWRITE)], [rule("/", REWRITE)], True, id="filter-removed"),
+        pytest.param([rule("/", LOGIN, REWRITE)], [rule("/", REWRITE, LOGIN)], True, id="filters-reordered"),
+        pytest.param([rule("/", headers=[TOKEN, TEAM])], [rule("/", headers=[TEAM])], True, id="header-removed"),
+        pytest.param(
+            [rule("/", queryParams=[TOKEN, TEAM])], [rule("/", queryParams=[TEAM])], True, id="query-parameter-removed"
+        ),
+        pytest.param([rule("/", headers=[TEAM])], [rule("/", headers=[TOKEN, TEAM])], False, id="header-added"),
+        pytest.param([rule("/admin", LOGIN), rule("/")], [rule("/")], True, id="path-falls-to-open-rule"),
+        pytest.param([rule("/admin", LOGIN), rule("/health")], [rule("/health")], False, id="path-no-longer-served"),
+        pytest.param(
+            [rule("/admin", LOGIN), rule("/", LOGIN)], [rule("/", LOGIN)], False, id="path-falls-to-protected-rule"
+        ),
     ],
 )
 def test_removing_a_filter_or_condition_widens_a_route(before, after, is_wider):
@@ -159,32 +228,38 @@ def allow(*namespaces, ports=(8545,)):
 @pytest.mark.parametrize(
     ("before", "after", "is_wider"),
     [
-        (policy(allow("a", "b")), policy(allow("a")), False),
-        (policy(allow()), policy(allow("a")), False),
-        (policy(allow("a", ports=())), policy(allow("a")), False),
-        (policy({"ports": [{"port": 8545, "protocol": "TCP"}]}), policy(allow("a")), False),
-        (policy(allow("a")), policy(), False),
-        (policy(allow("a")), policy(allow("a", "b")), True),
-        (policy(allow("a")), policy(allow()), True),
-        (policy(allow("a")), policy(allow("a", ports=())), True),
-        (policy(allow("a"), allow("b", ports=[1])), policy(allow("a", ports=[1])), True),
-        (policy(allow("a")), policy({"ports": [{"port": 8545}]}), True),
-        (policy(), policy(selector={"matchLabels": {"role": "peer"}}), True),
-        (policy(), None, True),
+        pytest.param(policy(allow("a", "b")), policy(allow("a")), False, id="namespace-removed"),
+        pytest.param(policy(allow()), policy(allow("a")), False, id="all-namespaces-to-one"),
+        pytest.param(policy(allow("a", ports=())), policy(allow("a")), False, id="all-ports-to-one"),
+        pytest.param(
+            policy({"ports": [{"port": 8545, "protocol": "TCP"}]}), policy(allow("a")), False, id="all-sources-to-one"
+        ),
+        pytest.param(policy(allow("a")), policy(), False, id="rule-removed"),
+        pytest.param(policy(allow("a")), policy(allow("a", "b")), True, id="namespace-added"),
+        pytest.param(policy(allow("a")), policy(allow()), True, id="one-namespace-to-all"),
+        pytest.param(policy(allow("a")), policy(allow("a", ports=())), True, id="one-port-to-all"),
+        pytest.param(
+            policy(allow("a"), allow("b", ports=[1])), policy(allow("a", ports=[1])), True, id="port-of-another-rule"
+        ),
+        pytest.param(policy(allow("a")), policy({"ports": [{"port": 8545}]}), True, id="one-source-to-all"),
+        pytest.param(policy(), policy(selector={"matchLabels": {"role": "peer"}}), True, id="fewer-pods-selected"),
+        pytest.param(policy(), None, True, id="deleted"),
     ],
 )
-def test_policies(before, after, is_wider):
+def test_network_policy_change_warns_only_if_it_widens_access(before, after, is_wider):
     assert classify("NetworkPolicy", before, after) == ([WARNS] if is_wider else [])
 
 
 @pytest.mark.parametrize(
     ("new", "expected"),
     [
-        (policy(), []),
-        (policy(allow("a")), [OPENS]),
-        (policy({}), [WARNS]),
-        (policy(allow()), [WARNS]),
-        ({"spec": {"egress": [{"to": [{"ipBlock": {"cidr": "0.0.0.0/0"}}]}]}}, [WARNS]),
+        pytest.param(policy(), [], id="deny-all"),
+        pytest.param(policy(allow("a")), [OPENS], id="one-namespace"),
+        pytest.param(policy({}), [WARNS], id="allow-all"),
+        pytest.param(policy(allow()), [WARNS], id="all-namespaces"),
+        pytest.param(
+            {"spec": {"egress": [{"to": [{"ipBlock": {"cidr": "0.0.0.0/0"}}]}]}}, [WARNS], id="egress-to-anywhere"
+        ),
     ],
 )
 def test_a_new_policy_adds_to_what_other_policies_allow(new, expected):
