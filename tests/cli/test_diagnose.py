@@ -13,8 +13,8 @@ FIXTURES = Path(__file__).parents[1] / "diagnosis" / "fixtures"
 
 
 @pytest.fixture
-def saved(tmp_path: Path):
-    """Writes the snapshot of a fixture to a file; its path."""
+def write_snapshot(tmp_path: Path):
+    """Return a function that writes the snapshot of a diagnosis fixture to a file and returns the file's path."""
 
     def write(name: str) -> str:
         fixture = yaml.safe_load((FIXTURES / f"{name}.yaml").read_text(encoding="utf-8"))
@@ -25,18 +25,18 @@ def saved(tmp_path: Path):
     return write
 
 
-def test_problem_has_a_remedy_and_gives_exit_code_7(bevel, saved) -> None:
-    done = bevel("diagnose", "--snapshot", saved("pod-crash/must"), NO_COLOR="1")
-    assert done.returncode == 7, done.stderr
-    assert "[POD-CRASH]" in done.stdout and "Affects  Pod node-0 in east/org" in done.stdout
-    assert "Inspect  kubectl --context east -n org logs node-0 -c main --previous" in done.stdout
-    assert "\x1b[" not in done.stdout
+def test_problem_has_a_remedy_and_gives_exit_code_7(bevel, write_snapshot) -> None:
+    process = bevel("diagnose", "--snapshot", write_snapshot("pod-crash/must"), NO_COLOR="1")
+    assert process.returncode == 7, process.stderr
+    assert "[POD-CRASH]" in process.stdout and "Affects  Pod node-0 in east/org" in process.stdout
+    assert "Inspect  kubectl --context east -n org logs node-0 -c main --previous" in process.stdout
+    assert "\x1b[" not in process.stdout
 
 
-def test_warnings_alone_and_nothing_at_all_end_with_zero(bevel, saved) -> None:
-    warned = bevel("diagnose", "--snapshot", saved("node-pressure/must"))
+def test_warnings_alone_and_nothing_at_all_end_with_zero(bevel, write_snapshot) -> None:
+    warned = bevel("diagnose", "--snapshot", write_snapshot("node-pressure/must"))
     assert warned.returncode == 0 and "1. ! " in warned.stdout
-    well = bevel("diagnose", "--snapshot", saved("node-pressure/near"))
+    well = bevel("diagnose", "--snapshot", write_snapshot("node-pressure/near"))
     assert well.returncode == 0 and well.stdout.startswith("No problems found.")
 
 
@@ -83,9 +83,9 @@ def test_undeployed_network_gives_one_finding(bevel, tmp_path: Path, owner: str 
     assert done.returncode == (0 if said else 7)
 
 
-def test_programs_get_json_and_a_snapshot_can_be_kept(bevel, saved, tmp_path: Path) -> None:
+def test_programs_get_json_and_a_snapshot_can_be_kept(bevel, write_snapshot, tmp_path: Path) -> None:
     kept = tmp_path / "kept.json.gz"
-    done = bevel("diagnose", "--snapshot", saved("vlt-sealed/must-2"), "-o", "json", "--save", str(kept))
+    done = bevel("diagnose", "--snapshot", write_snapshot("vlt-sealed/must-2"), "-o", "json", "--save", str(kept))
     document = json.loads(done.stdout)
     assert document["roots"] == ["VLT-SEALED/east/org/Pod/node-0"]
     assert document["findings"][0]["doc"] == "docs/reference/diagnoses.md#vlt-sealed"
@@ -94,8 +94,8 @@ def test_programs_get_json_and_a_snapshot_can_be_kept(bevel, saved, tmp_path: Pa
     assert json.loads(again.stdout) == document
 
 
-def test_no_cluster_that_answers_ends_with_three(bevel, saved) -> None:
-    done = bevel("diagnose", "--snapshot", saved("api-down/must"))
+def test_no_cluster_that_answers_ends_with_three(bevel, write_snapshot) -> None:
+    done = bevel("diagnose", "--snapshot", write_snapshot("api-down/must"))
     assert done.returncode == 3 and "API-DOWN" in done.stdout
 
 
@@ -108,9 +108,9 @@ def test_what_is_no_snapshot_is_said_in_one_sentence(bevel, tmp_path: Path, text
     assert "snapshot-unreadable" in done.stderr and "Traceback" not in done.stderr
 
 
-def test_a_bundle_of_a_saved_snapshot(bevel, saved, tmp_path: Path) -> None:
+def test_a_bundle_of_a_saved_snapshot(bevel, write_snapshot, tmp_path: Path) -> None:
     target = tmp_path / "b.tar.gz"
-    done = bevel("bundle", "--snapshot", saved("pod-crash/must"), "--to", str(target))
+    done = bevel("bundle", "--snapshot", write_snapshot("pod-crash/must"), "--to", str(target))
     assert done.returncode == 0 and done.stdout.strip() == str(target)
     with tarfile.open(target) as archive:
         assert "bevel-tui-bundle/clusters/east/logs/org_node-0_main.log" in archive.getnames()

@@ -1,4 +1,8 @@
-"""Every rule: a fixture that it fires on, and near misses that it does not."""
+"""The diagnosis rules for Kubernetes objects: when each rule reports a finding, and similar cases in which it does not.
+
+A finding is terminal if the problem cannot resolve on its own, so a deployment stops waiting. Some tests also pass the
+pending objects, which later steps of the plan will create.
+"""
 
 from __future__ import annotations
 
@@ -13,20 +17,20 @@ from bevel_tui.diagnosis.object_fields import quote, workload_of
 from bevel_tui.diagnosis.rules.all_rules import RULES
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
-from tests.diagnosis.snapshot_parts import apply_rules as diagnose
+from tests.diagnosis.snapshot_parts import apply_rules
 
 NOW = 1_700_000_000.0
 
 
-def at(seconds_ago: float) -> str:
+def format_time_ago(seconds_ago: float) -> str:
     return datetime.fromtimestamp(NOW - seconds_ago, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def snapshot(logs: dict[str, tuple[str, ...]] | None = None, **objects: Any) -> ClusterSnapshot:
-    return ClusterSnapshot("east", NOW, {kind: tuple(found) for kind, found in objects.items()}, logs or {})
+def make_snapshot(logs: dict[str, tuple[str, ...]] | None = None, **objects: Any) -> ClusterSnapshot:
+    return ClusterSnapshot("east", NOW, {kind: tuple(items) for kind, items in objects.items()}, logs or {})
 
 
-def pod(name: str = "node-0", *, owner: tuple[str, str] | None = None, **status: Any) -> dict[str, Any]:
+def make_pod(name: str = "node-0", *, owner: tuple[str, str] | None = None, **status: Any) -> dict[str, Any]:
     meta: dict[str, Any] = {"name": name, "namespace": "org", "uid": f"uid-{name}"}
     if owner:
         meta["ownerReferences"] = [{"kind": owner[0], "name": owner[1], "controller": True}]
@@ -37,15 +41,15 @@ def pod(name: str = "node-0", *, owner: tuple[str, str] | None = None, **status:
     }
 
 
-def waiting(reason: str, message: str = "", image: str = "example/node:1") -> dict[str, Any]:
+def make_waiting_status(reason: str, message: str = "", image: str = "example/node:1") -> dict[str, Any]:
     entry = {"name": "main", "image": image, "state": {"waiting": {"reason": reason, "message": message}}}
     return {"containerStatuses": [entry]}
 
 
-def event(
-    about: dict[str, Any], kind: str, reason: str, message: str, count: int = 1, ago: float = 1
+def make_event(
+    involved_object: dict[str, Any], kind: str, reason: str, message: str, count: int = 1, ago: float = 1
 ) -> dict[str, Any]:
-    meta = about["metadata"]
+    meta = involved_object["metadata"]
     return {
         "metadata": {"name": f"e-{reason}-{ago}", "namespace": meta.get("namespace")},
         "involvedObject": {
@@ -57,13 +61,13 @@ def event(
         "reason": reason,
         "message": message,
         "count": count,
-        "lastTimestamp": at(ago),
+        "lastTimestamp": format_time_ago(ago),
     }
 
 
-def only(found: tuple[Any, ...]) -> Any:
-    assert len(found) == 1, found
-    return found[0]
+def get_only(findings: tuple[Any, ...]) -> Any:
+    assert len(findings) == 1, findings
+    return findings[0]
 
 
 # ---------------------------------------------------------------- images
@@ -71,140 +75,160 @@ def only(found: tuple[Any, ...]) -> Any:
 NOT_FOUND = 'rpc error: code = NotFound desc = failed to pull and unpack image "example/node:1": not found'
 
 
-def test_missing_image_is_terminal_after_two_pulls() -> None:
-    first = pod(**waiting("ErrImagePull", NOT_FOUND))
-    finding = only(diagnose(snapshot(Pod=[first])))
+def test_missing_image_is_not_terminal_after_the_first_pull() -> None:
+    finding = get_only(apply_rules(make_snapshot(Pod=[make_pod(**make_waiting_status("ErrImagePull", NOT_FOUND))])))
     assert (finding.code, finding.terminal) == ("POD-IMG-NOTFOUND", False)
-    again = pod(**waiting("ImagePullBackOff", f'Back-off pulling image "example/node:1": ErrImagePull: {NOT_FOUND}'))
-    finding = only(diagnose(snapshot(Pod=[again])))
+
+
+def test_missing_image_is_terminal_once_the_kubelet_backs_off() -> None:
+    message = f'Back-off pulling image "example/node:1": ErrImagePull: {NOT_FOUND}'
+    finding = get_only(apply_rules(make_snapshot(Pod=[make_pod(**make_waiting_status("ImagePullBackOff", message))])))
     assert (finding.code, finding.terminal) == ("POD-IMG-NOTFOUND", True)
     assert "example/node:1" in finding.cause
     assert any("NotFound" in line for line in finding.evidence)
 
 
-def test_older_kubelets_say_it_in_an_event_only() -> None:
-    it = pod(**waiting("ImagePullBackOff", 'Back-off pulling image "example/node:1"'))
-    said = event(it, "Pod", "Failed", f'Failed to pull image "example/node:1": {NOT_FOUND}', count=2)
-    assert only(diagnose(snapshot(Pod=[it], Event=[said]))).code == "POD-IMG-NOTFOUND"
+def test_missing_image_is_recognized_from_the_event_of_an_older_kubelet() -> None:
+    node = make_pod(**make_waiting_status("ImagePullBackOff", 'Back-off pulling image "example/node:1"'))
+    failure = make_event(node, "Pod", "Failed", f'Failed to pull image "example/node:1": {NOT_FOUND}', count=2)
+    assert get_only(apply_rules(make_snapshot(Pod=[node], Event=[failure]))).code == "POD-IMG-NOTFOUND"
 
 
-def test_a_refused_image_names_access() -> None:
-    it = pod(
-        **waiting("ImagePullBackOff", "pull access denied, repository does not exist or may require authorization")
+def test_denied_image_pull_is_a_terminal_authorization_error() -> None:
+    node = make_pod(
+        **make_waiting_status(
+            "ImagePullBackOff", "pull access denied, repository does not exist or may require authorization"
+        )
     )
-    finding = only(diagnose(snapshot(Pod=[it])))
+    finding = get_only(apply_rules(make_snapshot(Pod=[node])))
     assert (finding.code, finding.terminal) == ("POD-IMG-AUTH", True)
 
 
-def test_a_registry_that_is_slow_is_never_terminal() -> None:
-    it = pod(**waiting("ImagePullBackOff", "Back-off pulling image: dial tcp 203.0.113.1:443: i/o timeout"))
-    said = event(it, "Pod", "Failed", 'Failed to pull image "example/node:1": i/o timeout', count=9)
-    finding = only(diagnose(snapshot(Pod=[it], Event=[said])))
+def test_registry_timeout_is_only_a_warning() -> None:
+    node = make_pod(
+        **make_waiting_status("ImagePullBackOff", "Back-off pulling image: dial tcp 203.0.113.1:443: i/o timeout")
+    )
+    failure = make_event(node, "Pod", "Failed", 'Failed to pull image "example/node:1": i/o timeout', count=9)
+    finding = get_only(apply_rules(make_snapshot(Pod=[node], Event=[failure])))
     assert (finding.code, finding.terminal, finding.severity) == ("POD-IMG-TIMEOUT", False, "warning")
 
 
-def test_a_bad_image_name_is_terminal_at_once() -> None:
-    finding = only(diagnose(snapshot(Pod=[pod(**waiting("InvalidImageName", "invalid reference format"))])))
+def test_invalid_image_name_is_terminal_immediately() -> None:
+    finding = get_only(
+        apply_rules(
+            make_snapshot(Pod=[make_pod(**make_waiting_status("InvalidImageName", "invalid reference format"))])
+        )
+    )
     assert (finding.code, finding.terminal) == ("POD-IMG-NAME", True)
 
 
-def test_a_pod_that_pulls_or_runs_is_well() -> None:
-    pulling = pod(**waiting("ContainerCreating"))
-    running = pod("b", phase="Running", containerStatuses=[{"name": "main", "state": {"running": {}}}])
-    ended = pod("c", **{**waiting("ImagePullBackOff", NOT_FOUND), "phase": "Failed"})
-    assert diagnose(snapshot(Pod=[pulling, running, ended])) == ()
+def test_starting_running_and_finished_pods_give_no_image_finding() -> None:
+    pulling = make_pod(**make_waiting_status("ContainerCreating"))
+    running = make_pod("b", phase="Running", containerStatuses=[{"name": "main", "state": {"running": {}}}])
+    ended = make_pod("c", **{**make_waiting_status("ImagePullBackOff", NOT_FOUND), "phase": "Failed"})
+    assert apply_rules(make_snapshot(Pod=[pulling, running, ended])) == ()
 
 
 # ---------------------------------------------------------------- container configuration
 
 
-def _configuration(ago: float, message: str = 'secret "keys" not found') -> dict[str, Any]:
-    conditions = [{"type": "PodScheduled", "status": "True", "lastTransitionTime": at(ago)}]
-    return pod(**waiting("CreateContainerConfigError", message), conditions=conditions)
+def make_misconfigured_pod(ago: float, message: str = 'secret "keys" not found') -> dict[str, Any]:
+    conditions = [{"type": "PodScheduled", "status": "True", "lastTransitionTime": format_time_ago(ago)}]
+    return make_pod(**make_waiting_status("CreateContainerConfigError", message), conditions=conditions)
 
 
-def test_missing_secret_is_terminal_unless_a_step_creates_it() -> None:
-    view = snapshot(Pod=[_configuration(30)])
-    finding = only(diagnose(view))
+def test_missing_secret_is_terminal() -> None:
+    finding = get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(30)])))
     assert (finding.code, finding.terminal) == ("POD-CFG", True)
     assert finding.blames == ("Secret/org/keys",)
-    coming = frozenset({ObjectRef("v1", "Secret", "keys", "org")})
-    finding = only(diagnose(view, coming))
+
+
+def test_missing_secret_is_only_a_warning_if_a_step_will_create_it() -> None:
+    pending = frozenset({ObjectRef("v1", "Secret", "keys", "org")})
+    finding = get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(30)]), pending))
     assert (finding.terminal, finding.severity) == (False, "warning")
-    elsewhere = frozenset({ObjectRef("v1", "Secret", "keys", "other"), ObjectRef("v1", "ConfigMap", "keys", "org")})
-    assert only(diagnose(view, elsewhere)).terminal
 
 
-def test_a_node_may_lag_behind_for_a_moment() -> None:
-    assert not only(diagnose(snapshot(Pod=[_configuration(3)]))).terminal
+def test_missing_secret_is_terminal_if_pending_objects_only_share_its_name() -> None:
+    pending = frozenset({ObjectRef("v1", "Secret", "keys", "other"), ObjectRef("v1", "ConfigMap", "keys", "org")})
+    assert get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(30)]), pending)).terminal
 
 
-def test_a_missing_key_is_named() -> None:
-    finding = only(diagnose(snapshot(Pod=[_configuration(30, "couldn't find key token in Secret org/roottoken")])))
+def test_missing_secret_is_not_terminal_right_after_scheduling() -> None:
+    assert not get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(3)]))).terminal
+
+
+def test_finding_names_the_missing_key_of_a_secret() -> None:
+    finding = get_only(
+        apply_rules(make_snapshot(Pod=[make_misconfigured_pod(30, "couldn't find key token in Secret org/roottoken")]))
+    )
     assert finding.blames == ("Secret/org/roottoken",) and " token" in finding.cause
 
 
 # ---------------------------------------------------------------- jobs
 
 
-def _job(*conditions: dict[str, str], **status: Any) -> dict[str, Any]:
+def make_job(*conditions: dict[str, str], **status: Any) -> dict[str, Any]:
     return {
         "metadata": {"name": "certs", "namespace": "org", "uid": "uid-certs"},
         "status": {"conditions": list(conditions), **status},
     }
 
 
-def test_a_failed_job_is_terminal_and_quotes_its_last_words() -> None:
-    failed = _job(
+def test_failed_job_is_terminal_and_quotes_the_log_of_its_newest_pod() -> None:
+    failed = make_job(
         {"type": "FailureTarget", "status": "True", "reason": "BackoffLimitExceeded"},
         {"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded", "message": "Job has reached the limit"},
     )
-    old, new = pod("certs-a", owner=("Job", "certs")), pod("certs-b", owner=("Job", "certs"))
-    old["metadata"]["creationTimestamp"], new["metadata"]["creationTimestamp"] = at(60), at(10)
+    old, new = make_pod("certs-a", owner=("Job", "certs")), make_pod("certs-b", owner=("Job", "certs"))
+    old["metadata"]["creationTimestamp"], new["metadata"]["creationTimestamp"] = (
+        format_time_ago(60),
+        format_time_ago(10),
+    )
     old["status"]["phase"] = new["status"]["phase"] = "Failed"
-    logs = {"org/certs-a/main": ("old words",), "org/certs-b/main": ("trying", "enroll: connection refused", "")}
-    finding = only(diagnose(snapshot(logs, Job=[failed], Pod=[old, new])))
+    logs = {"org/certs-a/main": ("old output",), "org/certs-b/main": ("trying", "enroll: connection refused", "")}
+    finding = get_only(apply_rules(make_snapshot(logs, Job=[failed], Pod=[old, new])))
     assert (finding.code, finding.terminal) == ("JOB-BACKOFF", True)
     assert "enroll: connection refused" in finding.cause
-    assert "old words" not in " ".join(finding.evidence)
+    assert "old output" not in " ".join(finding.evidence)
 
 
-def test_a_failed_job_names_the_memory_kill_of_its_pod() -> None:
-    failed = _job({"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"})
-    killed = pod("certs-a", owner=("Job", "certs"))
+def test_remedy_for_an_oom_killed_job_names_the_memory_limit() -> None:
+    failed = make_job({"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"})
+    killed = make_pod("certs-a", owner=("Job", "certs"))
     killed["metadata"]["labels"] = {"job-name": "certs"}
     state = {"terminated": {"reason": "OOMKilled", "exitCode": 137}}
     killed["spec"] = {"containers": [{"name": "main", "resources": {"limits": {"memory": "64Mi"}}}]}
     killed["status"] = {"phase": "Failed", "containerStatuses": [{"name": "main", "state": state}]}
-    finding = only(diagnose(snapshot(Job=[failed], Pod=[killed])))
+    finding = get_only(apply_rules(make_snapshot(Job=[failed], Pod=[killed])))
     assert finding.code == "JOB-BACKOFF" and "pods.roles.job.resources.limits.memory" in finding.remedy
 
 
-def test_logs_of_a_jobs_deleted_pod_are_kept() -> None:
-    failed = _job({"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"})
+def test_failed_job_quotes_the_log_of_its_deleted_pod() -> None:
+    failed = make_job({"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"})
     logs = {"org/certs-admin-x1y2z/main": ("another job",), "org/certs-x1y2z/main": ("enroll: refused",)}
-    finding = only(diagnose(snapshot(logs, Job=[failed])))
+    finding = get_only(apply_rules(make_snapshot(logs, Job=[failed])))
     assert finding.facts.quotation == "enroll: refused" and finding.cause.endswith("enroll: refused")
 
 
-def test_a_job_with_failures_left_or_done_is_not_failed() -> None:
-    trying = _job(failed=2, active=1)
-    done = _job({"type": "Complete", "status": "True"}, failed=1)
-    assert diagnose(snapshot(Job=[trying, done])) == ()
+def test_retrying_and_completed_jobs_give_no_finding() -> None:
+    retrying = make_job(failed=2, active=1)
+    complete = make_job({"type": "Complete", "status": "True"}, failed=1)
+    assert apply_rules(make_snapshot(Job=[retrying, complete])) == ()
 
 
 # ---------------------------------------------------------------- scheduling
 
 
-def _unscheduled(ago: float, message: str) -> dict[str, Any]:
-    return pod(
+def make_unschedulable_pod(ago: float, message: str) -> dict[str, Any]:
+    return make_pod(
         conditions=[
             {
                 "type": "PodScheduled",
                 "status": "False",
                 "reason": "Unschedulable",
                 "message": message,
-                "lastTransitionTime": at(ago),
+                "lastTransitionTime": format_time_ago(ago),
             }
         ]
     )
@@ -213,57 +237,72 @@ def _unscheduled(ago: float, message: str) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("message", "code"),
     [
-        ("0/3 nodes are available: 3 Insufficient cpu.", "POD-SCHED-CPU"),
-        ("0/3 nodes are available: 3 Insufficient memory.", "POD-SCHED-MEM"),
-        ("0/3 nodes are available: 3 node(s) had untolerated taint {x: y}.", "POD-SCHED-TAINT"),
-        ("0/3 nodes are available: 3 node(s) didn't match Pod's node affinity/selector.", "POD-SCHED-AFFINITY"),
-        ("0/3 nodes are available: 3 Too many pods.", "POD-SCHED-TOOMANY"),
-        ("0/3 nodes are available: 3 node(s) had volume node affinity conflict.", "POD-SCHED-VOLUME"),
-        ("no nodes available to schedule pods", "POD-SCHED"),
+        pytest.param("0/3 nodes are available: 3 Insufficient cpu.", "POD-SCHED-CPU", id="cpu"),
+        pytest.param("0/3 nodes are available: 3 Insufficient memory.", "POD-SCHED-MEM", id="memory"),
+        pytest.param("0/3 nodes are available: 3 node(s) had untolerated taint {x: y}.", "POD-SCHED-TAINT", id="taint"),
+        pytest.param(
+            "0/3 nodes are available: 3 node(s) didn't match Pod's node affinity/selector.",
+            "POD-SCHED-AFFINITY",
+            id="affinity",
+        ),
+        pytest.param("0/3 nodes are available: 3 Too many pods.", "POD-SCHED-TOOMANY", id="too-many-pods"),
+        pytest.param(
+            "0/3 nodes are available: 3 node(s) had volume node affinity conflict.",
+            "POD-SCHED-VOLUME",
+            id="volume-affinity",
+        ),
+        pytest.param("no nodes available to schedule pods", "POD-SCHED", id="no-nodes"),
     ],
 )
-def test_unschedulable_pod_is_terminal_when_no_autoscaler_answers(message: str, code: str) -> None:
-    early = only(diagnose(snapshot(Pod=[_unscheduled(59, message)])))
-    late = only(diagnose(snapshot(Pod=[_unscheduled(60, message)])))
+def test_unschedulable_pod_becomes_terminal_after_a_minute_without_an_autoscaler(message: str, code: str) -> None:
+    early = get_only(apply_rules(make_snapshot(Pod=[make_unschedulable_pod(59, message)])))
+    late = get_only(apply_rules(make_snapshot(Pod=[make_unschedulable_pod(60, message)])))
     assert (early.code, early.terminal) == (code, False)
     assert (late.code, late.terminal) == (code, True)
 
 
 #: cluster-autoscaler: core/scaleup, eventing_scale_up_processor.go; karpenter: scheduling/events.go
-_ADDED = ("TriggeredScaleUp", "pod triggered scale-up: [{pool-1 3->4 (max: 10)}]")
-_PLANNED = ("Nominated", "Pod should schedule on: nodeclaim/default-x7k2p")
-_MAXIMUM = ("NotTriggerScaleUp", "pod didn't trigger scale-up: 1 max node group size reached")
+_SCALE_UP = ("TriggeredScaleUp", "pod triggered scale-up: [{pool-1 3->4 (max: 10)}]")
+_NOMINATED = ("Nominated", "Pod should schedule on: nodeclaim/default-x7k2p")
+_AT_MAXIMUM = ("NotTriggerScaleUp", "pod didn't trigger scale-up: 1 max node group size reached")
 _BACKOFF = ("NotTriggerScaleUp", "pod didn't trigger scale-up: 1 in backoff after failed scale-up")
 
 
 @pytest.mark.parametrize(
     ("events", "waited", "severity"),
     [
-        ([(*_ADDED, 50)], 70, "info"),
-        ([(*_PLANNED, 880)], 900, "info"),
-        ([(*_PLANNED, 900)], 920, "error"),
-        ([(*_MAXIMUM, 5)], 14, "warning"),
-        ([(*_MAXIMUM, 5)], 15, "error"),
-        ([(*_MAXIMUM, 200), (*_ADDED, 100)], 300, "info"),
-        ([(*_ADDED, 200), (*_MAXIMUM, 100)], 300, "error"),
-        ([(*_BACKOFF, 10)], 300, "info"),
+        pytest.param([(*_SCALE_UP, 50)], 70, "info", id="scaling-up"),
+        pytest.param([(*_NOMINATED, 880)], 900, "info", id="node-nominated"),
+        pytest.param([(*_NOMINATED, 900)], 920, "error", id="nominated-too-long-ago"),
+        pytest.param([(*_AT_MAXIMUM, 5)], 14, "warning", id="just-reached-maximum"),
+        pytest.param([(*_AT_MAXIMUM, 5)], 15, "error", id="stays-at-maximum"),
+        pytest.param([(*_AT_MAXIMUM, 200), (*_SCALE_UP, 100)], 300, "info", id="scale-up-after-maximum"),
+        pytest.param([(*_SCALE_UP, 200), (*_AT_MAXIMUM, 100)], 300, "error", id="maximum-after-scale-up"),
+        pytest.param([(*_BACKOFF, 10)], 300, "info", id="autoscaler-backoff"),
     ],
 )
-def test_pods_get_the_time_that_an_autoscaler_needs(
+def test_severity_of_an_unschedulable_pod_depends_on_autoscaler_events(
     events: list[tuple[str, str, float]], waited: float, severity: str
 ) -> None:
-    waits = _unscheduled(waited, "0/3 nodes are available: 3 Insufficient cpu.")
-    told = [event(waits, "Pod", reason, message, ago=ago) for reason, message, ago in events]
-    found = only(diagnose(snapshot(Pod=[waits], Event=told)))
-    assert (found.severity, found.terminal) == (severity, severity == "error")
+    node = make_unschedulable_pod(waited, "0/3 nodes are available: 3 Insufficient cpu.")
+    autoscaler_events = [make_event(node, "Pod", reason, message, ago=ago) for reason, message, ago in events]
+    finding = get_only(apply_rules(make_snapshot(Pod=[node], Event=autoscaler_events)))
+    assert (finding.severity, finding.terminal) == (severity, severity == "error")
 
 
-def test_pod_that_no_scheduler_sees_names_its_scheduler() -> None:
-    waits = pod()
-    waits["spec"]["schedulerName"], waits["metadata"]["creationTimestamp"] = "stork", at(59)
-    assert diagnose(snapshot(Pod=[waits])) == ()
-    waits["metadata"]["creationTimestamp"] = at(60)
-    finding = only(diagnose(snapshot(Pod=[waits])))
+def make_pod_for_scheduler(scheduler: str, age: float) -> dict[str, Any]:
+    node = make_pod()
+    node["spec"]["schedulerName"] = scheduler
+    node["metadata"]["creationTimestamp"] = format_time_ago(age)
+    return node
+
+
+def test_pod_that_its_scheduler_ignores_for_under_a_minute_gives_no_finding() -> None:
+    assert apply_rules(make_snapshot(Pod=[make_pod_for_scheduler("stork", age=59)])) == ()
+
+
+def test_pod_that_its_scheduler_ignores_for_a_minute_names_the_scheduler() -> None:
+    finding = get_only(apply_rules(make_snapshot(Pod=[make_pod_for_scheduler("stork", age=60)])))
     assert finding.code == "POD-SCHED" and "stork" in finding.cause
 
 
@@ -279,91 +318,134 @@ def test_pod_that_no_scheduler_sees_names_its_scheduler() -> None:
 )
 def test_missing_image_names_the_field_that_sets_it(image: str, field: str) -> None:
     message = f'failed to pull and unpack image "{image}": not found'
-    found = only(diagnose(snapshot(Pod=[pod(**waiting("ImagePullBackOff", message, image))])))
-    assert found.code == "POD-IMG-NOTFOUND" and field in found.remedy
+    finding = get_only(
+        apply_rules(make_snapshot(Pod=[make_pod(**make_waiting_status("ImagePullBackOff", message, image))]))
+    )
+    assert finding.code == "POD-IMG-NOTFOUND" and field in finding.remedy
 
 
-def test_new_pod_gives_no_finding() -> None:
-    assert diagnose(snapshot(Pod=[_unscheduled(4, "pod has unbound immediate PersistentVolumeClaims")])) == ()
+def test_new_pod_with_an_unbound_claim_gives_no_finding() -> None:
+    assert (
+        apply_rules(make_snapshot(Pod=[make_unschedulable_pod(4, "pod has unbound immediate PersistentVolumeClaims")]))
+        == ()
+    )
 
 
-def test_a_pod_that_was_scheduled_or_is_gated_is_well() -> None:
-    scheduled = pod(conditions=[{"type": "PodScheduled", "status": "True", "lastTransitionTime": at(900)}])
-    gated = pod("b", conditions=[{"type": "PodScheduled", "status": "False", "reason": "SchedulingGated"}])
-    assert diagnose(snapshot(Pod=[scheduled, gated])) == ()
+def test_scheduled_and_gated_pods_give_no_finding() -> None:
+    scheduled = make_pod(
+        conditions=[{"type": "PodScheduled", "status": "True", "lastTransitionTime": format_time_ago(900)}]
+    )
+    gated = make_pod("b", conditions=[{"type": "PodScheduled", "status": "False", "reason": "SchedulingGated"}])
+    assert apply_rules(make_snapshot(Pod=[scheduled, gated])) == ()
 
 
 # ---------------------------------------------------------------- storage
 
 
-def _claim(wanted: str | None, phase: str = "Pending", ago: float = 60) -> dict[str, Any]:
-    spec = {} if wanted is None else {"storageClassName": wanted}
+def make_claim(storage_class: str | None, phase: str = "Pending", ago: float = 60) -> dict[str, Any]:
+    spec = {} if storage_class is None else {"storageClassName": storage_class}
     return {
-        "metadata": {"name": "data-node-0", "namespace": "org", "uid": "uid-c", "creationTimestamp": at(ago)},
+        "metadata": {
+            "name": "data-node-0",
+            "namespace": "org",
+            "uid": "uid-c",
+            "creationTimestamp": format_time_ago(ago),
+        },
         "spec": spec,
         "status": {"phase": phase},
     }
 
 
-def _class(name: str, default: bool = False) -> dict[str, Any]:
-    notes = {"storageclass.kubernetes.io/is-default-class": "true"} if default else {}
-    return {"metadata": {"name": name, "annotations": notes}}
+def make_storage_class(name: str, default: bool = False) -> dict[str, Any]:
+    annotations = {"storageclass.kubernetes.io/is-default-class": "true"} if default else {}
+    return {"metadata": {"name": name, "annotations": annotations}}
 
 
 def test_claim_for_a_missing_storage_class_is_terminal() -> None:
-    view = snapshot(PersistentVolumeClaim=[_claim("storage-node")], StorageClass=[_class("fast", True)])
-    finding = only(diagnose(view))
+    snapshot = make_snapshot(
+        PersistentVolumeClaim=[make_claim("storage-node")], StorageClass=[make_storage_class("fast", True)]
+    )
+    finding = get_only(apply_rules(snapshot))
     assert (finding.code, finding.terminal) == ("PVC-NOSC", True)
     assert "storage-node" in finding.cause
     assert "fast" in finding.evidence[-1]
-    coming = frozenset({ObjectRef("storage.k8s.io/v1", "StorageClass", "storage-node")})
-    assert not only(diagnose(view, coming)).terminal
 
 
-def test_a_claim_without_a_class_needs_a_default() -> None:
-    assert only(diagnose(snapshot(PersistentVolumeClaim=[_claim(None)], StorageClass=[_class("a")]))).terminal
-    assert diagnose(snapshot(PersistentVolumeClaim=[_claim(None)], StorageClass=[_class("a", True)])) == ()
-    young = _claim(None, ago=2)
-    assert not only(diagnose(snapshot(PersistentVolumeClaim=[young], StorageClass=[]))).terminal
+def test_missing_storage_class_is_not_terminal_if_a_step_will_create_it() -> None:
+    snapshot = make_snapshot(
+        PersistentVolumeClaim=[make_claim("storage-node")], StorageClass=[make_storage_class("fast", True)]
+    )
+    pending = frozenset({ObjectRef("storage.k8s.io/v1", "StorageClass", "storage-node")})
+    assert not get_only(apply_rules(snapshot, pending)).terminal
+
+
+def test_claim_without_a_class_is_terminal_if_there_is_no_default_class() -> None:
+    assert get_only(
+        apply_rules(make_snapshot(PersistentVolumeClaim=[make_claim(None)], StorageClass=[make_storage_class("a")]))
+    ).terminal
+
+
+def test_claim_without_a_class_gives_no_finding_if_there_is_a_default_class() -> None:
+    assert (
+        apply_rules(
+            make_snapshot(PersistentVolumeClaim=[make_claim(None)], StorageClass=[make_storage_class("a", True)])
+        )
+        == ()
+    )
+
+
+def test_new_claim_without_a_class_is_not_terminal_yet() -> None:
+    assert not get_only(
+        apply_rules(make_snapshot(PersistentVolumeClaim=[make_claim(None, ago=2)], StorageClass=[]))
+    ).terminal
 
 
 def test_bound_and_waiting_claims_give_no_finding() -> None:
-    claims = [_claim("gone", "Bound"), _claim(""), _claim("here")]
-    assert diagnose(snapshot(PersistentVolumeClaim=claims, StorageClass=[_class("here")])) == ()
+    claims = [make_claim("gone", "Bound"), make_claim(""), make_claim("here")]
+    assert apply_rules(make_snapshot(PersistentVolumeClaim=claims, StorageClass=[make_storage_class("here")])) == ()
 
 
-def test_without_the_right_to_list_classes_the_controllers_words_decide() -> None:
-    claim = _claim("storage-node")
-    assert diagnose(snapshot(PersistentVolumeClaim=[claim])) == ()
-    words = 'storageclass.storage.k8s.io "storage-node" not found'
-    said = event(claim, "PersistentVolumeClaim", "ProvisioningFailed", words)
-    assert only(diagnose(snapshot(PersistentVolumeClaim=[claim], Event=[said]))).terminal
+def test_pending_claim_gives_no_finding_if_storage_classes_cannot_be_listed() -> None:
+    assert apply_rules(make_snapshot(PersistentVolumeClaim=[make_claim("storage-node")])) == ()
+
+
+def test_event_reveals_a_missing_storage_class_if_classes_cannot_be_listed() -> None:
+    claim = make_claim("storage-node")
+    message = 'storageclass.storage.k8s.io "storage-node" not found'
+    failure = make_event(claim, "PersistentVolumeClaim", "ProvisioningFailed", message)
+    assert get_only(apply_rules(make_snapshot(PersistentVolumeClaim=[claim], Event=[failure]))).terminal
 
 
 def test_an_unschedulable_pod_is_explained_by_its_claim() -> None:
-    it = _unscheduled(60, "pod has unbound immediate PersistentVolumeClaims")
-    it["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-node-0"}}]
-    view = snapshot(Pod=[it], PersistentVolumeClaim=[_claim("gone")], StorageClass=[])
-    assert [f.code for f in diagnose(view)] == ["PVC-NOSC"]
+    node = make_unschedulable_pod(60, "pod has unbound immediate PersistentVolumeClaims")
+    node["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-node-0"}}]
+    snapshot = make_snapshot(Pod=[node], PersistentVolumeClaim=[make_claim("gone")], StorageClass=[])
+    assert [f.code for f in apply_rules(snapshot)] == ["PVC-NOSC"]
 
 
 @pytest.mark.parametrize(
     ("phase", "waited", "codes"),
-    [("Bound", 600, []), ("Pending", 60, []), ("Pending", 600, ["POD-SCHED-VOLUME"])],
+    [
+        pytest.param("Bound", 600, [], id="bound"),
+        pytest.param("Pending", 60, [], id="provisioning"),
+        pytest.param("Pending", 600, ["POD-SCHED-VOLUME"], id="provisioning-too-long"),
+    ],
 )
-def test_a_pod_may_wait_while_its_volume_is_made(phase: str, waited: int, codes: list[str]) -> None:
-    it = _unscheduled(waited, "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.")
-    it["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-node-0"}}]
-    claim = _claim("gp3", phase)
+def test_pod_waiting_for_its_volume_is_reported_only_if_provisioning_takes_too_long(
+    phase: str, waited: int, codes: list[str]
+) -> None:
+    node = make_unschedulable_pod(waited, "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.")
+    node["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-node-0"}}]
+    claim = make_claim("gp3", phase)
     classes = [{"metadata": {"name": "gp3"}, "provisioner": "ebs.csi.aws.com"}]
-    view = snapshot(Pod=[it], PersistentVolumeClaim=[claim], StorageClass=classes)
-    assert [f.code for f in diagnose(view)] == codes
+    snapshot = make_snapshot(Pod=[node], PersistentVolumeClaim=[claim], StorageClass=classes)
+    assert [f.code for f in apply_rules(snapshot)] == codes
 
 
 # ---------------------------------------------------------------- quota, mounts
 
 
-def _set(replicas: int) -> dict[str, Any]:
+def make_stateful_set(replicas: int) -> dict[str, Any]:
     return {
         "metadata": {"name": "node", "namespace": "org", "uid": "uid-s"},
         "spec": {"replicas": 1, "volumeClaimTemplates": [{"metadata": {"name": "data"}}]},
@@ -371,86 +453,130 @@ def _set(replicas: int) -> dict[str, Any]:
     }
 
 
-def test_an_exhausted_quota_is_terminal_while_pods_are_missing() -> None:
-    words = 'create Pod node-0 failed error: pods "node-0" is forbidden: exceeded quota: q, requested: pods=1'
-    said = event(_set(0), "StatefulSet", "FailedCreate", words, count=3)
+QUOTA_EXCEEDED = 'create Pod node-0 failed error: pods "node-0" is forbidden: exceeded quota: q, requested: pods=1'
+
+
+def test_exceeded_quota_is_terminal_while_pods_are_missing() -> None:
+    failure = make_event(make_stateful_set(0), "StatefulSet", "FailedCreate", QUOTA_EXCEEDED, count=3)
     quota = {
         "metadata": {"name": "q", "namespace": "org"},
         "status": {"hard": {"pods": "1"}, "used": {"pods": "1"}},
     }
-    finding = only(diagnose(snapshot(StatefulSet=[_set(0)], Event=[said], ResourceQuota=[quota])))
+    finding = get_only(
+        apply_rules(make_snapshot(StatefulSet=[make_stateful_set(0)], Event=[failure], ResourceQuota=[quota]))
+    )
     assert (finding.code, finding.terminal) == ("QUOTA", True)
     assert "quota q: pods 1 of 1" in finding.evidence
-    assert diagnose(snapshot(StatefulSet=[_set(1)], Event=[said])) == ()
-    other = event(_set(0), "StatefulSet", "FailedCreate", 'serviceaccount "vault-auth" not found')
-    assert diagnose(snapshot(StatefulSet=[_set(0)], Event=[other])) == ()
 
 
-@pytest.mark.parametrize(
-    ("words", "code"),
-    [
-        # plugin/pkg/admission/limitranger/admission.go, minConstraint and maxConstraint
-        ('pods "besu-0" is forbidden: minimum memory usage per Container is 2Gi. No request is specified', "LIMIT"),
-        ('pods "besu-0" is forbidden: [maximum cpu usage per Pod is 1, but limit is 2]', "LIMIT"),
-        # staging/src/k8s.io/pod-security-admission/admission/admission.go
-        (
-            'pods "besu-0" is forbidden: violates PodSecurity "restricted:latest": allowPrivilegeEscalation != false',
-            "POD-SECURITY",
-        ),
-        ('Internal error occurred: failed calling webhook "a.example.test"', "WL-CREATE"),
-    ],
-)
-def test_finding_names_the_admission_plugin_that_refused_a_pod(words: str, code: str | None) -> None:
-    said = event(_set(0), "StatefulSet", "FailedCreate", words)
-    found = diagnose(snapshot(StatefulSet=[_set(0)], Event=[said]))
-    assert [(f.code, f.terminal) for f in found] == ([(code, code != "WL-CREATE")] if code else [])
-    assert diagnose(snapshot(StatefulSet=[_set(1)], Event=[said])) == ()
+def test_quota_event_is_ignored_once_the_pod_exists() -> None:
+    failure = make_event(make_stateful_set(0), "StatefulSet", "FailedCreate", QUOTA_EXCEEDED, count=3)
+    assert apply_rules(make_snapshot(StatefulSet=[make_stateful_set(1)], Event=[failure])) == ()
 
 
-def test_missing_volume_source_is_not_terminal() -> None:
-    it = pod(**waiting("ContainerCreating"))
-    words = 'MountVolume.SetUp failed for volume "genesis" : configmap "besu-genesis" not found'
-    said = event(it, "Pod", "FailedMount", words, count=30)
-    finding = only(diagnose(snapshot(Pod=[it], Event=[said])))
+def test_other_create_failure_is_not_reported_as_an_exceeded_quota() -> None:
+    failure = make_event(make_stateful_set(0), "StatefulSet", "FailedCreate", 'serviceaccount "vault-auth" not found')
+    assert apply_rules(make_snapshot(StatefulSet=[make_stateful_set(0)], Event=[failure])) == ()
+
+
+ADMISSION_ERRORS = [
+    # plugin/pkg/admission/limitranger/admission.go, minConstraint and maxConstraint
+    pytest.param(
+        'pods "besu-0" is forbidden: minimum memory usage per Container is 2Gi. No request is specified',
+        "LIMIT",
+        id="below-limit-range",
+    ),
+    pytest.param(
+        'pods "besu-0" is forbidden: [maximum cpu usage per Pod is 1, but limit is 2]', "LIMIT", id="above-limit-range"
+    ),
+    # staging/src/k8s.io/pod-security-admission/admission/admission.go
+    pytest.param(
+        'pods "besu-0" is forbidden: violates PodSecurity "restricted:latest": allowPrivilegeEscalation != false',
+        "POD-SECURITY",
+        id="pod-security",
+    ),
+    pytest.param('Internal error occurred: failed calling webhook "a.example.test"', "WL-CREATE", id="webhook"),
+]
+
+
+@pytest.mark.parametrize(("message", "code"), ADMISSION_ERRORS)
+def test_finding_names_the_admission_plugin_that_refused_a_pod(message: str, code: str) -> None:
+    failure = make_event(make_stateful_set(0), "StatefulSet", "FailedCreate", message)
+    findings = apply_rules(make_snapshot(StatefulSet=[make_stateful_set(0)], Event=[failure]))
+    assert [(f.code, f.terminal) for f in findings] == [(code, code != "WL-CREATE")]
+
+
+@pytest.mark.parametrize(("message", "code"), ADMISSION_ERRORS)
+def test_admission_error_is_ignored_once_the_pod_exists(message: str, code: str) -> None:
+    failure = make_event(make_stateful_set(0), "StatefulSet", "FailedCreate", message)
+    assert apply_rules(make_snapshot(StatefulSet=[make_stateful_set(1)], Event=[failure])) == ()
+
+
+MOUNT_FAILED = 'MountVolume.SetUp failed for volume "genesis" : configmap "besu-genesis" not found'
+
+
+def make_failed_mount_snapshot(**other_objects: Any) -> ClusterSnapshot:
+    node = make_pod(**make_waiting_status("ContainerCreating"))
+    failure = make_event(node, "Pod", "FailedMount", MOUNT_FAILED, count=30)
+    return make_snapshot(Pod=[node], Event=[failure], **other_objects)
+
+
+def test_missing_volume_source_is_a_warning() -> None:
+    finding = get_only(apply_rules(make_failed_mount_snapshot()))
     assert (finding.code, finding.terminal, finding.severity) == ("POD-MOUNT", False, "warning")
     assert "ConfigMap besu-genesis" in finding.cause
-    coming = frozenset({ObjectRef("v1", "ConfigMap", "besu-genesis", "org")})
-    assert only(diagnose(snapshot(Pod=[it], Event=[said]), coming)).severity == "info"
-    there = {"metadata": {"name": "besu-genesis", "namespace": "org"}}
-    assert diagnose(snapshot(Pod=[it], Event=[said], ConfigMap=[there])) == ()
+
+
+def test_missing_volume_source_is_only_info_if_a_step_will_create_it() -> None:
+    pending = frozenset({ObjectRef("v1", "ConfigMap", "besu-genesis", "org")})
+    assert get_only(apply_rules(make_failed_mount_snapshot(), pending)).severity == "info"
+
+
+def test_failed_mount_is_ignored_once_the_volume_source_exists() -> None:
+    genesis = {"metadata": {"name": "besu-genesis", "namespace": "org"}}
+    assert apply_rules(make_failed_mount_snapshot(ConfigMap=[genesis])) == ()
 
 
 # ---------------------------------------------------------------- common
 
 
-def test_events_of_a_deleted_namesake_are_ignored() -> None:
-    words = 'MountVolume.SetUp failed for volume "genesis" : configmap "besu-genesis" not found'
-    it = pod(**waiting("ContainerCreating"))
-    said = event(it, "Pod", "FailedMount", words)
-    said["involvedObject"]["uid"] = "another"
-    assert diagnose(snapshot(Pod=[it], Event=[said])) == ()
+def test_event_of_a_deleted_pod_with_the_same_name_is_ignored() -> None:
+    node = make_pod(**make_waiting_status("ContainerCreating"))
+    failure = make_event(node, "Pod", "FailedMount", MOUNT_FAILED)
+    failure["involvedObject"]["uid"] = "another"
+    assert apply_rules(make_snapshot(Pod=[node], Event=[failure])) == ()
 
 
-def test_workloads_are_found_through_owners_and_claim_templates() -> None:
-    replica = {
-        "metadata": {
-            "name": "web-6c",
-            "namespace": "org",
-            "ownerReferences": [{"kind": "Deployment", "name": "web", "controller": True}],
-        }
-    }
-    it = pod("web-6c-x", owner=("ReplicaSet", "web-6c"))
-    assert workload_of(snapshot(Pod=[it], ReplicaSet=[replica]), it, "Pod") == ("Deployment", "web")
-    assert workload_of(snapshot(Pod=[it]), it, "Pod") == ("Deployment", "web")
-    claim = _claim("x")
-    assert workload_of(snapshot(StatefulSet=[_set(1)]), claim, "PersistentVolumeClaim") == ("StatefulSet", "node")
-    assert workload_of(snapshot(), claim, "PersistentVolumeClaim") == ("PersistentVolumeClaim", "data-node-0")
+def test_deployment_of_a_pod_is_found_through_its_replica_set() -> None:
+    owner = {"kind": "Deployment", "name": "web", "controller": True}
+    replica_set = {"metadata": {"name": "web-6c", "namespace": "org", "ownerReferences": [owner]}}
+    web = make_pod("web-6c-x", owner=("ReplicaSet", "web-6c"))
+    assert workload_of(make_snapshot(Pod=[web], ReplicaSet=[replica_set]), web, "Pod") == ("Deployment", "web")
+
+
+def test_deployment_of_a_pod_is_derived_from_the_name_of_an_unlisted_replica_set() -> None:
+    web = make_pod("web-6c-x", owner=("ReplicaSet", "web-6c"))
+    assert workload_of(make_snapshot(Pod=[web]), web, "Pod") == ("Deployment", "web")
+
+
+def test_stateful_set_of_a_claim_is_found_through_its_claim_template() -> None:
+    assert workload_of(make_snapshot(StatefulSet=[make_stateful_set(1)]), make_claim("x"), "PersistentVolumeClaim") == (
+        "StatefulSet",
+        "node",
+    )
+
+
+def test_claim_without_a_stateful_set_is_its_own_workload() -> None:
+    assert workload_of(make_snapshot(), make_claim("x"), "PersistentVolumeClaim") == (
+        "PersistentVolumeClaim",
+        "data-node-0",
+    )
 
 
 def test_terminal_findings_come_first() -> None:
-    slow = pod("a", **waiting("ImagePullBackOff", "i/o timeout"))
-    bad = pod("b", **waiting("InvalidImageName"))
-    assert [f.terminal for f in diagnose(snapshot(Pod=[slow, bad]))] == [True, False]
+    slow = make_pod("a", **make_waiting_status("ImagePullBackOff", "i/o timeout"))
+    bad = make_pod("b", **make_waiting_status("InvalidImageName"))
+    assert [f.terminal for f in apply_rules(make_snapshot(Pod=[slow, bad]))] == [True, False]
 
 
 @given(st.text())
@@ -471,49 +597,61 @@ _JSON = st.recursive(
     st.sampled_from(["Pod", "Job", "PersistentVolumeClaim", "StatefulSet"]),
     st.dictionaries(st.text(), _JSON, max_size=3),
 )
-def test_sparse_objects_do_not_upset_any_rule(kind: str, extra: dict[str, Any]) -> None:
+def test_no_rule_crashes_on_an_object_without_spec_and_status(kind: str, extra: dict[str, Any]) -> None:
     obj = {**extra, "metadata": {"name": "x", "namespace": "org"}}
     obj.pop("spec", None)
     obj.pop("status", None)
-    diagnose(snapshot(**{kind: [obj]}))
+    apply_rules(make_snapshot(**{kind: [obj]}))
 
 
 def test_every_rule_is_registered_once() -> None:
     assert len(set(RULES)) == len(RULES) >= 6
 
 
+FORBIDDEN_KINDS = {"Node": "nodes is forbidden", "Pod": "pods is forbidden"}
+
+
 def test_partly_readable_kinds_are_not_reported_as_unreadable() -> None:
-    words = {"Node": "nodes is forbidden", "Pod": "pods is forbidden"}
-    (finding,) = diagnose(ClusterSnapshot("east", NOW, {"Pod": ()}, unreadable=words, namespaces=("org",)))
+    (finding,) = apply_rules(ClusterSnapshot("east", NOW, {"Pod": ()}, unreadable=FORBIDDEN_KINDS, namespaces=("org",)))
     assert finding.code == "RBAC-READ" and "-n" not in finding.remedy
     assert (
         finding.cause
         == "In cluster east, you cannot read these kinds: Node; you can read these kinds only in some namespaces: Pod."
     )
-    (finding,) = diagnose(ClusterSnapshot("east", NOW, unreadable=words))
+
+
+def test_remedy_for_unreadable_kinds_suggests_naming_a_namespace() -> None:
+    (finding,) = apply_rules(ClusterSnapshot("east", NOW, unreadable=FORBIDDEN_KINDS))
     assert finding.cause.endswith("cannot read these kinds: Node, Pod.") and "(-n)" in finding.remedy
 
 
-@pytest.mark.parametrize(("group", "severity"), [("cert-manager.io", "warning"), ("", "error"), ("*", "error")])
-def test_what_other_software_cannot_create_is_a_warning(group: str, severity: str) -> None:
+@pytest.mark.parametrize(
+    ("group", "severity"),
+    [
+        pytest.param("cert-manager.io", "warning", id="third-party-group"),
+        pytest.param("", "error", id="core-group"),
+        pytest.param("*", "error", id="all-groups"),
+    ],
+)
+def test_broken_webhook_is_only_a_warning_if_it_affects_only_third_party_kinds(group: str, severity: str) -> None:
     hook = {"name": "a", "service": {"namespace": "else", "name": "gone"}, "rules": [{"apiGroups": [group]}]}
-    config = {"metadata": {"name": "c", "creationTimestamp": at(900)}, "webhooks": [hook]}
+    config = {"metadata": {"name": "c", "creationTimestamp": format_time_ago(900)}, "webhooks": [hook]}
     spec = {"group": group, "conversion": {"strategy": "Webhook", "service": hook["service"]}}
-    definition = {"metadata": {"name": "d", "creationTimestamp": at(900)}, "spec": spec}
-    found = diagnose(
-        snapshot(ValidatingWebhookConfiguration=[config], CustomResourceDefinition=[definition], Service=[], EndpointSlice=[])
+    definition = {"metadata": {"name": "d", "creationTimestamp": format_time_ago(900)}, "spec": spec}
+    findings = apply_rules(
+        make_snapshot(ValidatingWebhookConfiguration=[config], CustomResourceDefinition=[definition], Service=[], EndpointSlice=[])
     )  # fmt: skip
-    assert [(f.code, f.severity) for f in found] == [("CRD-CONVERSION", severity), ("WH-DOWN", severity)]
+    assert [(f.code, f.severity) for f in findings] == [("CRD-CONVERSION", severity), ("WH-DOWN", severity)]
 
 
-def crashing_pod(exit_code):
+def make_crashing_pod(exit_code):
     entry = {
         "name": "main",
         "restartCount": 5,
         "state": {"waiting": {"reason": "CrashLoopBackOff"}},
-        "lastState": {"terminated": {"exitCode": exit_code, "finishedAt": at(20)}},
+        "lastState": {"terminated": {"exitCode": exit_code, "finishedAt": format_time_ago(20)}},
     }
-    return pod(phase="Running", containerStatuses=[entry])
+    return make_pod(phase="Running", containerStatuses=[entry])
 
 
 @pytest.mark.parametrize(
@@ -525,39 +663,39 @@ def crashing_pod(exit_code):
     ],
 )
 def test_restart_is_explained_by_the_probe_that_caused_it(probe, result, setting):
-    node = crashing_pod(137)
+    node = make_crashing_pod(137)
     events = [
-        event(node, "Pod", "Killing", f"Container main failed {probe} probe, will be restarted", ago=30),
-        event(node, "Pod", "Unhealthy", f"{probe.title()} probe failed: {result}", ago=31),
-        event(node, "Pod", "Unhealthy", "Readiness probe failed: no peers", ago=5),
+        make_event(node, "Pod", "Killing", f"Container main failed {probe} probe, will be restarted", ago=30),
+        make_event(node, "Pod", "Unhealthy", f"{probe.title()} probe failed: {result}", ago=31),
+        make_event(node, "Pod", "Unhealthy", "Readiness probe failed: no peers", ago=5),
     ]
-    (finding,) = diagnose(snapshot(Pod=[node], Event=events))
+    (finding,) = apply_rules(make_snapshot(Pod=[node], Event=events))
     assert finding.code == "POD-LIVENESS" and probe in finding.cause and finding.cause.endswith(f": {result}.")
     assert setting in finding.remedy
 
 
 def test_terminating_pod_quotes_why_it_cannot_be_stopped():
-    node = pod(phase="Running")
-    node["metadata"]["deletionTimestamp"] = at(300)
-    failure = event(node, "Pod", "FailedKillPod", "unable to signal init: permission denied", ago=30)
-    (finding,) = diagnose(snapshot(Pod=[node], Event=[failure]))
+    node = make_pod(phase="Running")
+    node["metadata"]["deletionTimestamp"] = format_time_ago(300)
+    failure = make_event(node, "Pod", "FailedKillPod", "unable to signal init: permission denied", ago=30)
+    (finding,) = apply_rules(make_snapshot(Pod=[node], Event=[failure]))
     assert finding.code == "POD-TERMINATING" and failure["message"] in finding.cause
 
 
-def test_sidecar_that_its_startup_probe_restarts_is_reported():
-    node = pod(phase="Pending", initContainerStatuses=crashing_pod(137)["status"]["containerStatuses"])
-    killed = event(node, "Pod", "Killing", "Init container main failed startup probe", ago=30)
-    assert [finding.code for finding in diagnose(snapshot(Pod=[node], Event=[killed]))] == ["POD-INIT"]
+def test_sidecar_restarted_by_its_startup_probe_is_reported():
+    node = make_pod(phase="Pending", initContainerStatuses=make_crashing_pod(137)["status"]["containerStatuses"])
+    killed = make_event(node, "Pod", "Killing", "Init container main failed startup probe", ago=30)
+    assert [finding.code for finding in apply_rules(make_snapshot(Pod=[node], Event=[killed]))] == ["POD-INIT"]
 
 
 @pytest.mark.parametrize(
     ("log", "ending"),
     [
-        ((), "(SIGILL)."),
-        (("Starting",), "(SIGILL). Its log ends with: Starting"),
-        (("fatal: no AVX",), "(exit code 132): fatal: no AVX"),
+        pytest.param((), "(SIGILL).", id="empty-log"),
+        pytest.param(("Starting",), "(SIGILL). Its log ends with: Starting", id="log-without-an-error"),
+        pytest.param(("fatal: no AVX",), "(exit code 132): fatal: no AVX", id="log-with-an-error"),
     ],
 )
-def test_signal_explains_a_crash_without_an_error(log, ending):
-    (finding,) = diagnose(snapshot({"org/node-0/main": log}, Pod=[crashing_pod(132)]))
+def test_crash_is_explained_by_its_signal_unless_the_log_has_an_error(log, ending):
+    (finding,) = apply_rules(make_snapshot({"org/node-0/main": log}, Pod=[make_crashing_pod(132)]))
     assert finding.cause.endswith(ending)

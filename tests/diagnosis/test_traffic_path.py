@@ -1,4 +1,4 @@
-"""A failed check is explained by what lies between the client and the pod: the node's agents, the gateway and its routes."""
+"""The diagnosis explains a failed check with faults between the client and the pod: in network plugins, gateways and routes."""
 
 import pytest
 
@@ -26,8 +26,14 @@ def test_failing_network_plugin_explains_lost_traffic(check):
     assert ("odd dataplane" in describe_cluster(objects, logs=logs, checks=(check,))) == (check is not NO_ROUTE)
 
 
-@pytest.mark.parametrize(("error", "is_cause"), [("Failed to execute iptables-restore", True), ("odd metric", False)])
-def test_only_stale_rules_of_kube_proxy_count(error, is_cause):
+@pytest.mark.parametrize(
+    ("error", "is_cause"),
+    [
+        pytest.param("Failed to execute iptables-restore", True, id="iptables-error"),
+        pytest.param("odd metric", False, id="unrelated-error"),
+    ],
+)
+def test_kube_proxy_error_is_a_cause_only_if_its_rules_are_stale(error, is_cause):
     objects = build.merge(build.behind_gateway(), build.ready_agent("kube-proxy", "kube-system", "kube-proxy"))
     logs = {"kube-system/kube-proxy-x7k2p/kube-proxy": (f"E1231 23:59:21.671204 1 proxier.go:1] {error}",)}
     assert (error in describe_cluster(objects, logs=logs, checks=(CONNECTION_REFUSED,))) == is_cause
@@ -43,7 +49,7 @@ def test_flags_in_envoys_access_log_are_explained(status_and_flags, meaning):
     assert meaning in description and ("ACCESS" in description) == bool(meaning)
 
 
-def test_lost_backend_has_the_result_of_its_health_check():
+def test_unavailable_haproxy_backend_quotes_its_failed_health_check():
     lines = (
         "[WARNING]  (819) : Server org_node_8545/SRV_1 is DOWN, reason: Layer7 wrong status, code: 405",
         "[ALERT]    (819) : backend 'org_node_8545' has no server available!",
@@ -53,16 +59,21 @@ def test_lost_backend_has_the_result_of_its_health_check():
 
 @pytest.mark.parametrize(
     ("check", "event_reason", "is_ignored"),
-    [(NO_ROUTE, "CreateCertificate", True), (NO_ROUTE, "Sync", False), (NO_BACKEND, "", False), (NO_ANSWER, "", False)],
+    [
+        pytest.param(NO_ROUTE, "CreateCertificate", True, id="no-route"),
+        pytest.param(NO_ROUTE, "Sync", False, id="synced-by-a-controller"),
+        pytest.param(NO_BACKEND, "", False, id="no-backend"),
+        pytest.param(NO_ANSWER, "", False, id="no-response"),
+    ],
 )
-def test_ingress_without_an_address_may_still_be_served(check, event_reason, is_ignored):
+def test_ingress_without_an_address_is_blamed_only_if_no_controller_serves_it(check, event_reason, is_ignored):
     objects = build.behind_gateway()
     objects["Ingress"][0]["status"] = {}
     objects["Event"] = [build.normal_event(event_reason, "done", "Ingress/node")] if event_reason else []
     assert (find_first_code(objects, checks=(check,)) == "ING-IGNORED") == is_ignored
 
 
-def test_mapping_to_a_missing_service_explains_its_host():
+def test_mapping_to_a_missing_service_explains_a_503():
     mapping = {"metadata": build.meta("node"), "spec": {"hostname": "node.east.example.test", "service": "typo:80"}}
     objects = build.merge(build.behind_gateway(), {"Mapping": [mapping]})
     logs = {GATEWAY_LOG: ("ERROR odd upstream",)}
@@ -71,32 +82,36 @@ def test_mapping_to_a_missing_service_explains_its_host():
 
 @pytest.mark.parametrize(
     ("target", "services"),
-    [("db.other.svc.cluster.local:80", ("other/db",)), ("https://rpc.edge.example.test", ()), ("192.0.2.9:80", ())],
+    [
+        pytest.param("db.other.svc.cluster.local:80", ("other/db",), id="service"),
+        pytest.param("https://rpc.edge.example.test", (), id="external-name"),
+        pytest.param("192.0.2.9:80", (), id="ip-address"),
+    ],
 )
-def test_mapping_to_an_external_host_needs_no_service(target, services):
+def test_mapping_depends_on_a_service_only_if_its_target_is_in_the_cluster(target, services):
     assert list_backend_services({"metadata": build.meta("node"), "spec": {"service": target}}, "Mapping") == services
 
 
-def test_repeated_deletion_explains_a_missing_record():
+def test_repeated_deletion_by_external_dns_explains_a_missing_record():
     line = 'time="2025-12-31T23:59:20Z" level=info msg="Desired change: DELETE node.east.example.test A"'
     objects, logs = build.external_dns_logging("aws", line, line)
     assert "DELETE" in describe_cluster(objects, logs=logs, checks=(NO_RECORD,))
 
 
-def test_each_program_in_a_namespace_has_its_log_read():
+def test_kube_proxy_log_is_read_among_other_agents_in_its_namespace():
     agents = [build.ready_agent(name, "kube-system", name) for name in ("aws-node", "calico", "cilium", "kube-proxy")]
     logs = {"kube-system/kube-proxy-x7k2p/kube-proxy": ("ERROR Failed to execute iptables-restore",)}
     objects = build.merge(build.behind_gateway(), *agents)
     assert "iptables-restore" in describe_cluster(objects, logs=logs, checks=(CONNECTION_REFUSED,))
 
 
-def test_failed_route_of_a_ready_plugin_explains_the_backend():
+def test_route_error_of_a_ready_network_plugin_explains_a_503():
     objects = build.merge(build.behind_gateway(), build.ready_agent("kube-flannel", "kube-flannel", "flannel"))
     logs = {"kube-flannel/kube-flannel-x7k2p/kube-flannel": ("ERROR failed to add vxlanRoute: odd range",)}
     assert "odd range" in describe_cluster(objects, logs=logs, checks=(NO_BACKEND,))
 
 
-def test_missing_secret_of_a_plugin_is_in_no_backup():
+def test_missing_secret_of_a_network_plugin_refers_to_its_installation_guide():
     objects = build.merge(build.behind_gateway(), build.ready_agent("cilium", "kube-system", "cilium"))
     waiting = {"reason": "CreateContainerConfigError", "message": 'secret "keys" not found'}
     objects["Pod"][-1]["status"]["containerStatuses"][0] |= {"ready": False, "state": {"waiting": waiting}}
@@ -104,7 +119,7 @@ def test_missing_secret_of_a_plugin_is_in_no_backup():
 
 
 @pytest.mark.parametrize(("host", "is_quoted"), [("node.east.example.test", True), ("other.example.test", False)])
-def test_refused_client_quotes_the_gateway_about_its_host(host, is_quoted):
+def test_finding_for_a_refused_client_quotes_only_gateway_logs_about_its_host(host, is_quoted):
     client = build.program("client", "org", "curl", fails=True)
     logs = {
         "org/client-6d4b-1/client": ("Deploying to https://node.east.example.test", "Error: status 403"),
@@ -116,17 +131,27 @@ def test_refused_client_quotes_the_gateway_about_its_host(host, is_quoted):
 @pytest.mark.parametrize(
     ("message", "advice"),
     [
-        ('"POST / HTTP/1.1" 504 UT 212 24 3000', "timeout_ms"),
-        ("Waiting for DNS-01 challenge propagation: NS ns-0.example.test.:53 returned REFUSED for a", "private zone"),
-        ("Waiting for DNS-01 challenge propagation: dial tcp 198.51.100.227:53: i/o timeout", "port 53"),
+        pytest.param('"POST / HTTP/1.1" 504 UT 212 24 3000', "timeout_ms", id="envoy-timeout"),
+        pytest.param(
+            "Waiting for DNS-01 challenge propagation: NS ns-0.example.test.:53 returned REFUSED for a",
+            "private zone",
+            id="dns-challenge-refused",
+        ),
+        pytest.param(
+            "Waiting for DNS-01 challenge propagation: dial tcp 198.51.100.227:53: i/o timeout",
+            "port 53",
+            id="dns-challenge-timeout",
+        ),
     ],
 )
-def test_timeouts_and_refusals_get_the_advice_of_their_reporter(message, advice):
+def test_remedy_for_a_timeout_or_refusal_depends_on_the_component_that_logged_it(message, advice):
     assert advice in find_remedy(message).text
 
 
-@pytest.mark.parametrize(("port", "is_behind_gateway"), [(443, True), (8443, False)])
-def test_timeout_beside_a_working_host_is_behind_the_gateway(port, is_behind_gateway):
+@pytest.mark.parametrize(
+    ("port", "is_behind_gateway"), [pytest.param(443, True, id="same-port"), pytest.param(8443, False, id="other-port")]
+)
+def test_timeout_is_located_behind_the_gateway_if_another_host_works_on_that_port(port, is_behind_gateway):
     timeout = failed_check("tls-handshake", "tls-timeout", "no response within 5 s", "node.east.example.test:443")
     passed = timeout.model_copy(update={"status": "ok", "target": f"other.east.example.test:{port}"})
     description = describe_cluster(build.behind_gateway(), checks=(timeout, passed))
@@ -134,7 +159,7 @@ def test_timeout_beside_a_working_host_is_behind_the_gateway(port, is_behind_gat
 
 
 @pytest.mark.parametrize(("reason", "is_cause"), [("ConntrackFull", True), ("ImageGCFailed", False)])
-def test_node_that_drops_packets_explains_a_timeout(reason, is_cause):
+def test_full_conntrack_table_explains_a_timeout(reason, is_cause):
     warning = build.event(reason, "nf_conntrack: table full", "Node/worker-1", space=None)
     description = describe_cluster(build.merge(build.behind_gateway(), {"Event": [warning]}), checks=(NO_ANSWER,))
     assert ("conntrack.maxPerCore" in description) == is_cause
