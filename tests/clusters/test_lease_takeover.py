@@ -1,4 +1,7 @@
-"""A Lease that another run takes over keeps its uid, so only its holder and its version tell whose it is."""
+"""A run never deletes a Lease that another run has taken over.
+
+The UID stays the same in a takeover, so only the holder and the resource version show who owns the Lease.
+"""
 
 import pytest
 
@@ -6,7 +9,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.state.lease import Lease, delete_dead_lease, lease_ref
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 
-SUCCESSOR = {"spec": {"holderIdentity": "bob@elsewhere:1:next:x"}}
+TAKEOVER = {"spec": {"holderIdentity": "bob@elsewhere:1:next:x"}}
 
 
 @pytest.fixture
@@ -17,8 +20,8 @@ async def client(tmp_path):
             yield connected
 
 
-class LateReader:
-    """A client whose reads of the Lease are followed at once by a takeover."""
+class RacingClient:
+    """A client that loses a race: another run takes over the Lease right after each read."""
 
     def __init__(self, client):
         self.delete = client.delete
@@ -26,32 +29,38 @@ class LateReader:
 
     async def get(self, ref):
         lease = await self._client.get(ref)
-        await self._client.patch(ref, SUCCESSOR)
+        await self._client.patch(ref, TAKEOVER)
         return lease
 
 
-@pytest.mark.parametrize("is_taken_over", [False, True])
+@pytest.mark.parametrize("is_taken_over", [False, True], ids=["still-held", "taken-over"])
 async def test_a_run_deletes_only_its_own_lease(client, is_taken_over):
     lease = Lease(client, "east", "trade", "first", lost=pytest.fail)
     await lease.acquire()
-    await client.patch(lease_ref("trade"), SUCCESSOR if is_taken_over else {"metadata": {"labels": {"a": "b"}}})
+    await client.patch(lease_ref("trade"), TAKEOVER if is_taken_over else {"metadata": {"labels": {"a": "b"}}})
     await lease.release()
     assert (await client.get(lease_ref("trade")) is not None) == is_taken_over
 
 
-async def test_dead_lease_that_is_taken_over_meanwhile_stays(client):
+async def test_dead_lease_is_not_deleted_if_it_is_taken_over_after_the_read(client):
     lease = Lease(client, "east", "trade", "first", lost=pytest.fail)
     await lease.acquire()
     await client.patch(lease_ref("trade"), {"spec": {"holderIdentity": ""}})
-    await delete_dead_lease(LateReader(client), "trade")
+    await delete_dead_lease(RacingClient(client), "trade")
     await lease.release()
-    assert (await client.get(lease_ref("trade")))["spec"]["holderIdentity"] == SUCCESSOR["spec"]["holderIdentity"]
+    assert (await client.get(lease_ref("trade")))["spec"]["holderIdentity"] == TAKEOVER["spec"]["holderIdentity"]
 
 
 @pytest.mark.parametrize(
-    ("late_change", "stays"), [({"spec": {"renewTime": "2031-01-01T00:00:00.000000Z"}}, False), (SUCCESSOR, True)]
+    ("late_change", "is_kept"),
+    [
+        pytest.param({"spec": {"renewTime": "2031-01-01T00:00:00.000000Z"}}, False, id="renewed"),
+        pytest.param(TAKEOVER, True, id="taken-over"),
+    ],
 )
-async def test_release_reads_again_after_a_late_change(client, monkeypatch, late_change, stays):
+async def test_release_checks_the_holder_again_if_the_lease_changes_before_the_delete(
+    client, monkeypatch, late_change, is_kept
+):
     lease = Lease(client, "east", "trade", "first", lost=pytest.fail)
     await lease.acquire()
     delete, late_changes = client.delete, [late_change]
@@ -64,4 +73,4 @@ async def test_release_reads_again_after_a_late_change(client, monkeypatch, late
     monkeypatch.setattr(client, "delete", delete_after_change)
     await lease.release()
     assert not late_changes
-    assert (await client.get(lease_ref("trade")) is not None) == stays
+    assert (await client.get(lease_ref("trade")) is not None) == is_kept

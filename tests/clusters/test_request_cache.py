@@ -1,4 +1,4 @@
-"""When a client may answer from its request cache, and when it must ask the cluster."""
+"""When a client may use its request cache, and when it must query the cluster again."""
 
 import asyncio
 import json
@@ -25,13 +25,13 @@ SETTINGS = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "setti
 
 @pytest.fixture
 async def cluster(tmp_path):
-    """The kubeconfig of a cluster, the paths of the requests that it gets, and somebody else's client."""
+    """Yield a cluster's kubeconfig, the paths of the requests that it receives, and a second client without a cache."""
     async with SimulatedCluster("east") as server:
         kubeconfig = str(write_kubeconfig([server], tmp_path / "kubeconfig"))
-        async with await KubeClient.connect("east", kubeconfig) as colleague:
+        async with await KubeClient.connect("east", kubeconfig) as other_client:
             paths = []
             server.faults.append(lambda request: paths.append(request.path))
-            yield kubeconfig, paths, colleague
+            yield kubeconfig, paths, other_client
 
 
 @pytest.fixture
@@ -50,22 +50,24 @@ async def serve(tmp_path):
         await runner.cleanup()
 
 
-def write_context(path, **cluster):
+def write_single_context(path, **cluster):
     contexts = [{"name": "default", "context": {"cluster": "default"}}]
     path.write_text(json.dumps({"clusters": [{"name": "default", "cluster": cluster}], "contexts": contexts}))
     return str(path)
 
 
-async def test_a_list_of_all_namespaces_answers_narrower_reads(cluster):
-    kubeconfig, paths, colleague = cluster
-    await colleague.create(SETTINGS)
+async def test_cached_list_of_all_namespaces_serves_narrower_reads(cluster):
+    kubeconfig, paths, other_client = cluster
+    await other_client.create(SETTINGS)
     paths.clear()
     with share_connections():
         async with await connect_client("east", kubeconfig) as client:
-            everything, again = await asyncio.gather(client.list("v1", "ConfigMap"), client.list("v1", "ConfigMap"))
-            for obj in everything:
-                obj.clear()
-            assert await client.get(REF) in again
+            first_list, second_list = await asyncio.gather(
+                client.list("v1", "ConfigMap"), client.list("v1", "ConfigMap")
+            )
+            for obj in first_list:
+                obj.clear()  # changing a result must not change the cache
+            assert await client.get(REF) in second_list
             assert await client.get(ObjectRef("v1", "ConfigMap", "settings", "kube-system")) is None
             in_default = await client.list("v1", "ConfigMap", "default")
     assert {obj["metadata"]["namespace"] for obj in in_default} == {"default"}
@@ -82,18 +84,30 @@ async def test_callers_of_one_observation_share_a_connection(cluster):
                 await second.get(REF)
         assert second is first
         assert len(paths) == 2
+
+
+async def test_connection_is_not_reused_after_a_nested_observation_ends(cluster):
+    kubeconfig, _, _ = cluster
+    with share_connections():
+        async with await connect_client("east", kubeconfig) as first:
+            await first.get(REF)
+        with share_connections():
+            async with await connect_client("east", kubeconfig) as second:
+                await second.get(REF)
         async with await connect_client("east", kubeconfig) as later:
             assert later is not first
 
 
 async def test_closing_a_shared_client_leaves_the_watch_of_another_user_open(cluster):
-    kubeconfig, _, colleague = cluster
+    kubeconfig, _, other_client = cluster
     with share_connections():
-        client, same = await asyncio.gather(connect_client("east", kubeconfig), connect_client("east", kubeconfig))
-    assert same is client
+        client, second_user = await asyncio.gather(
+            connect_client("east", kubeconfig), connect_client("east", kubeconfig)
+        )
+    assert second_user is client
     async with client, await client.open("GET", "/api/v1/namespaces/default/configmaps?watch=true") as stream:
-        await same.close()
-        await colleague.create(SETTINGS)
+        await second_user.close()
+        await other_client.create(SETTINGS)
         async for line in stream.content:
             if json.loads(line)["object"]["metadata"]["name"] == REF.name:
                 break
@@ -102,9 +116,9 @@ async def test_closing_a_shared_client_leaves_the_watch_of_another_user_open(clu
 
 
 @pytest.mark.parametrize("verb", ["patch", "apply", "replace", "delete"])
-async def test_no_cached_response_survives_a_write(cluster, verb):
-    kubeconfig, _, colleague = cluster
-    await colleague.create(SETTINGS)
+async def test_write_drops_the_cache(cluster, verb):
+    kubeconfig, _, other_client = cluster
+    await other_client.create(SETTINGS)
     changed = {**SETTINGS, "data": {"a": "1"}}
     arguments = {"patch": (REF, changed), "apply": (changed,), "replace": (changed,), "delete": (REF,)}
     with share_connections():
@@ -112,50 +126,59 @@ async def test_no_cached_response_survives_a_write(cluster, verb):
             before = await client.get(REF)
             await client.list("v1", "ConfigMap", "default")
             await getattr(client, verb)(*arguments[verb])
-            assert await client.get(REF) == await colleague.get(REF) != before
+            assert await client.get(REF) == await other_client.get(REF) != before
             assert before not in await client.list("v1", "ConfigMap", "default")
 
 
-async def test_the_cache_outlives_a_dry_run_but_not_the_observation(cluster):
-    kubeconfig, _, colleague = cluster
+async def test_dry_run_keeps_the_cache(cluster):
+    kubeconfig, _, other_client = cluster
+    with share_connections():
+        async with await connect_client("east", kubeconfig) as client:
+            assert await client.get(REF) is None
+            await client.try_create(SETTINGS)
+            await other_client.create(SETTINGS)
+            assert await client.get(REF) is None
+
+
+async def test_cache_is_dropped_when_the_observation_ends(cluster):
+    kubeconfig, _, other_client = cluster
     with share_connections():
         client = await connect_client("east", kubeconfig)
         assert await client.get(REF) is None
-        await client.try_create(SETTINGS)
-        await colleague.create(SETTINGS)
+        await other_client.create(SETTINGS)
         assert await client.get(REF) is None
     async with client:
         assert await client.get(REF) is not None
 
 
-async def test_a_read_after_a_watched_change_sees_it(cluster):
-    kubeconfig, _, colleague = cluster
+async def test_read_after_a_watch_event_returns_the_new_object(cluster):
+    kubeconfig, _, other_client = cluster
     with share_connections():
         async with await connect_client("east", kubeconfig) as client:
             async for change, obj in client.watch("v1", "ConfigMap", "default"):
                 if change == "SYNCED":
-                    await colleague.create(SETTINGS)
+                    await other_client.create(SETTINGS)
                 elif obj["metadata"]["name"] == REF.name:
                     break
             assert await client.get(REF) is not None
 
 
-async def test_a_run_that_waits_sees_changes(cluster):
-    kubeconfig, _, colleague = cluster
+async def test_run_keeps_the_cache_until_a_step_waits(cluster):
+    kubeconfig, _, other_client = cluster
     options = RunOptions(journal=False)
     run = Run(Command("deploy"), api.load("fabric-one-cluster"), options, Cancellation(), Backends())
     with share_connections():
         async with await connect_client("east", kubeconfig) as client:
             await client.get(REF)
-            await colleague.create(SETTINGS)
+            await other_client.create(SETTINGS)
             run.warn("A notice does not end the observation.")
             assert await client.get(REF) is None
             run.emit(StepWaiting(step="a", cluster="east", waiting_for=("settings",)))
             assert await client.get(REF) is not None
 
 
-@pytest.mark.parametrize("ending", ["write", "end"])
-async def test_a_late_response_is_not_served_to_later_requests(serve, tmp_path, ending):
+@pytest.mark.parametrize("dropped_by", ["write", "end-of-observation"])
+async def test_response_that_arrives_after_the_cache_is_dropped_is_not_cached(serve, tmp_path, dropped_by):
     was_read = asyncio.Event()
     may_respond = asyncio.Event()
 
@@ -168,28 +191,28 @@ async def test_a_late_response_is_not_served_to_later_requests(serve, tmp_path, 
 
     with share_connections():
         async with await connect_client(
-            "default", write_context(tmp_path / "k", server=await serve(handler))
+            "default", write_single_context(tmp_path / "k", server=await serve(handler))
         ) as client:
-            slow = asyncio.create_task(client.get(REF))
+            slow_read = asyncio.create_task(client.get(REF))
             await was_read.wait()
-            if ending == "write":
+            if dropped_by == "write":
                 await client.patch(REF, {})
             else:
                 end_observation()
             may_respond.set()
-            assert await slow == {"state": "old"}
+            assert await slow_read == {"state": "old"}
             assert await client.get(REF) == {"state": "new"}
 
 
-async def test_a_refusal_is_cached_but_a_failure_is_not(serve, tmp_path):
-    statuses = [200, 409, 403]
+async def test_forbidden_response_is_cached_but_a_conflict_is_not(serve, tmp_path):
+    statuses = [200, 409, 403]  # the first is for the version request when the client connects
 
     async def handler(request):
         return web.json_response({}, status=statuses.pop(0))
 
     with share_connections():
         async with await connect_client(
-            "default", write_context(tmp_path / "k", server=await serve(handler))
+            "default", write_single_context(tmp_path / "k", server=await serve(handler))
         ) as client:
             for expected in (409, 403, 403):
                 with pytest.raises(ApiError) as raised:
@@ -197,12 +220,14 @@ async def test_a_refusal_is_cached_but_a_failure_is_not(serve, tmp_path):
                 assert raised.value.status == expected
 
 
-async def test_clusters_with_the_same_url_and_context_name_share_nothing(serve, tmp_path):
+async def test_clusters_behind_different_proxies_do_not_share_a_cache(serve, tmp_path):
     async def read_through_proxy(name):
         async def proxy(request):
             return web.json_response({"cluster": name})
 
-        kubeconfig = write_context(tmp_path / name, server="http://127.0.0.1:9", **{"proxy-url": await serve(proxy)})
+        kubeconfig = write_single_context(
+            tmp_path / name, server="http://127.0.0.1:9", **{"proxy-url": await serve(proxy)}
+        )
         async with await connect_client("default", kubeconfig) as client:
             return await client.get(REF)
 
