@@ -1,4 +1,4 @@
-"""Do the sketches hold together as Kubernetes objects, and do they say what the behaviours table says?"""
+"""The expected manifests of the gateway charts are valid Kubernetes objects, and match each gateway's `behaviours`."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from bevel_tui.platforms.common.release_steps import CLUSTER_SCOPED
 from bevel_tui.records.steps import ReleaseStep
 from tests.gateways.networks import endpoint, network_of
 
-SHAPES = [("haproxy", "emissary"), ("ambassador", "emissary"), ("ambassador", "edge-stack")]
+GATEWAY_EDITIONS = [("haproxy", "emissary"), ("ambassador", "emissary"), ("ambassador", "edge-stack")]
 
 
-def releases(name: str, edition: str) -> Iterator[tuple[ReleaseStep, tuple[Any, ...]]]:
+def plan_releases(name: str, edition: str) -> Iterator[tuple[ReleaseStep, tuple[Any, ...]]]:
     network = network_of(name, gateway={"type": name, "edition": edition})
     endpoints = [endpoint("a.east.example.com", 80), endpoint("b.east.example.com", 443)]
     module = gateway(name)
@@ -25,45 +25,68 @@ def releases(name: str, edition: str) -> Iterator[tuple[ReleaseStep, tuple[Any, 
             yield step, module.manifests(step)
 
 
-@pytest.mark.parametrize(("name", "edition"), SHAPES)
-def test_every_object_has_its_place(name: str, edition: str) -> None:
-    for step, manifests in releases(name, edition):
-        seen = set()
+def identify(manifest: dict[str, Any]) -> tuple[str, str, str | None]:
+    return manifest["kind"], manifest["metadata"]["name"], manifest["metadata"].get("namespace")
+
+
+@pytest.mark.parametrize(("name", "edition"), GATEWAY_EDITIONS)
+def test_objects_have_valid_and_unique_names(name: str, edition: str) -> None:
+    for _, manifests in plan_releases(name, edition):
+        assert len(set(map(identify, manifests))) == len(manifests)
         for manifest in manifests:
-            key = (manifest["kind"], manifest["metadata"]["name"], manifest["metadata"].get("namespace"))
-            assert key not in seen
-            seen.add(key)
-            scoped = manifest["kind"] in CLUSTER_SCOPED
-            assert ("namespace" in manifest["metadata"]) != scoped, key
             assert re.fullmatch(r"[a-z0-9]([-a-z0-9.]*[a-z0-9])?", manifest["metadata"]["name"])
-        assert {(e.ref.kind, e.ref.name, e.ref.namespace) for e in step.expects} == seen
 
 
-@pytest.mark.parametrize(("name", "edition"), SHAPES)
-def test_services_find_their_pods_and_pods_their_accounts(name: str, edition: str) -> None:
-    for _, manifests in releases(name, edition):
-        accounts = {m["metadata"]["name"] for m in manifests if m["kind"] == "ServiceAccount"} | {"default"}
-        pods = []
+@pytest.mark.parametrize(("name", "edition"), GATEWAY_EDITIONS)
+def test_objects_have_a_namespace_unless_they_are_cluster_scoped(name: str, edition: str) -> None:
+    for _, manifests in plan_releases(name, edition):
         for manifest in manifests:
-            if manifest["kind"] not in ("Deployment", "DaemonSet"):
-                continue
-            template = manifest["spec"]["template"]
-            labels = template["metadata"]["labels"]
-            assert manifest["spec"]["selector"]["matchLabels"].items() <= labels.items()
-            assert template["spec"]["serviceAccountName"] in accounts
-            pods.append((labels, template["spec"]))
+            is_cluster_scoped = manifest["kind"] in CLUSTER_SCOPED
+            assert ("namespace" in manifest["metadata"]) != is_cluster_scoped, identify(manifest)
+
+
+@pytest.mark.parametrize(("name", "edition"), GATEWAY_EDITIONS)
+def test_release_expects_exactly_the_objects_in_its_manifests(name: str, edition: str) -> None:
+    for step, manifests in plan_releases(name, edition):
+        assert {(e.ref.kind, e.ref.name, e.ref.namespace) for e in step.expects} == set(map(identify, manifests))
+
+
+def list_workloads(manifests: tuple[Any, ...]) -> list[Any]:
+    return [manifest for manifest in manifests if manifest["kind"] in ("Deployment", "DaemonSet")]
+
+
+@pytest.mark.parametrize(("name", "edition"), GATEWAY_EDITIONS)
+def test_workload_selector_matches_its_pod_template(name: str, edition: str) -> None:
+    for _, manifests in plan_releases(name, edition):
+        for workload in list_workloads(manifests):
+            labels = workload["spec"]["template"]["metadata"]["labels"]
+            assert workload["spec"]["selector"]["matchLabels"].items() <= labels.items()
+
+
+@pytest.mark.parametrize(("name", "edition"), GATEWAY_EDITIONS)
+def test_pods_use_a_service_account_that_exists(name: str, edition: str) -> None:
+    for _, manifests in plan_releases(name, edition):
+        accounts = {m["metadata"]["name"] for m in manifests if m["kind"] == "ServiceAccount"} | {"default"}
+        for workload in list_workloads(manifests):
+            assert workload["spec"]["template"]["spec"]["serviceAccountName"] in accounts
+
+
+@pytest.mark.parametrize(("name", "edition"), GATEWAY_EDITIONS)
+def test_service_selects_one_workload_that_has_its_target_ports(name: str, edition: str) -> None:
+    for _, manifests in plan_releases(name, edition):
+        templates = [workload["spec"]["template"] for workload in list_workloads(manifests)]
         for service in (m for m in manifests if m["kind"] == "Service"):
             selector = service["spec"]["selector"].items()
-            (found,) = [spec for labels, spec in pods if selector <= labels.items()]
-            names = {p["name"] for c in found["containers"] for p in c.get("ports", [])}
+            (pod,) = [template for template in templates if selector <= template["metadata"]["labels"].items()]
+            port_names = {p["name"] for c in pod["spec"]["containers"] for p in c.get("ports", [])}
             for port in service["spec"]["ports"]:
                 if isinstance(port["targetPort"], str):
-                    assert port["targetPort"] in names
+                    assert port["targetPort"] in port_names
 
 
-@pytest.mark.parametrize(("name", "edition"), SHAPES)
-def test_mounted_secrets_are_rendered_too(name: str, edition: str) -> None:
-    for _, manifests in releases(name, edition):
+@pytest.mark.parametrize(("name", "edition"), GATEWAY_EDITIONS)
+def test_mounted_secrets_are_part_of_the_same_release(name: str, edition: str) -> None:
+    for _, manifests in plan_releases(name, edition):
         secrets = {m["metadata"]["name"] for m in manifests if m["kind"] == "Secret"}
         for manifest in manifests:
             if manifest["kind"] == "Deployment":
@@ -71,15 +94,13 @@ def test_mounted_secrets_are_rendered_too(name: str, edition: str) -> None:
                     assert volume["secret"]["secretName"] in secrets
 
 
-@pytest.mark.parametrize(("name", "edition"), SHAPES)
-def test_the_behaviours_table_knows_every_container(name: str, edition: str) -> None:
+@pytest.mark.parametrize(("name", "edition"), GATEWAY_EDITIONS)
+def test_chart_behaviours_describe_exactly_the_containers_in_the_manifests(name: str, edition: str) -> None:
     behaviours = gateway(name).behaviours
-    for step, manifests in releases(name, edition):
+    for step, manifests in plan_releases(name, edition):
         assert behaviours[step.chart].version == step.chart_version
         used = set()
-        for manifest in manifests:
-            if manifest["kind"] not in ("Deployment", "DaemonSet"):
-                continue
+        for manifest in list_workloads(manifests):
             for container in manifest["spec"]["template"]["spec"]["containers"]:
                 matching = [
                     entry
@@ -93,20 +114,20 @@ def test_the_behaviours_table_knows_every_container(name: str, edition: str) -> 
         assert used == set(behaviours[step.chart].pods)
 
 
-def crds(edition: str) -> dict[str, Any]:
+def collect_crd_specs(edition: str) -> dict[str, Any]:
     return {
         m["metadata"]["name"]: m["spec"]
-        for _, manifests in releases("ambassador", edition)
+        for _, manifests in plan_releases("ambassador", edition)
         for m in manifests
         if m["kind"] == "CustomResourceDefinition"
     }
 
 
 @pytest.mark.parametrize(("edition", "count"), [("emissary", 14), ("edge-stack", 19)])
-def test_crds_are_ones_that_an_api_server_accepts(edition: str, count: int) -> None:
-    found = crds(edition)
-    assert len(found) == count
-    for name, spec in found.items():
+def test_crds_follow_the_validation_rules_of_the_api_server(edition: str, count: int) -> None:
+    specs = collect_crd_specs(edition)
+    assert len(specs) == count
+    for name, spec in specs.items():
         # the rules that the API server checks for apiextensions.k8s.io/v1
         assert name == f"{spec['names']['plural']}.{spec['group']}"
         assert spec["names"]["plural"].islower()
@@ -123,20 +144,20 @@ def test_crds_are_ones_that_an_api_server_accepts(edition: str, count: int) -> N
 
 @pytest.mark.parametrize("edition", ["emissary", "edge-stack"])
 def test_every_route_that_a_ledger_chart_renders_has_its_crd(edition: str) -> None:
-    kinds = {spec["names"]["kind"]: spec["versions"][0]["name"] for spec in crds(edition).values()}
+    kinds = {spec["names"]["kind"]: spec["versions"][0]["name"] for spec in collect_crd_specs(edition).values()}
     for kind in ("Mapping", "TCPMapping", "Listener", "Host", "TLSContext", "Module"):
         assert kinds[kind] == "v3alpha1"
 
 
 @pytest.mark.parametrize("edition", ["emissary", "edge-stack"])
-def test_gateway_definitions_are_installed_before_their_objects(edition: str) -> None:
-    there: set[str] = set()
-    for _, manifests in releases("ambassador", edition):
+def test_crds_are_installed_before_their_custom_resources(edition: str) -> None:
+    installed_kinds: set[str] = set()
+    for _, manifests in plan_releases("ambassador", edition):
         for manifest in manifests:
             group, _, version = manifest["apiVersion"].partition("/")
             if group.endswith("getambassador.io"):
-                assert (manifest["kind"], version) in there
-        there |= {
+                assert (manifest["kind"], version) in installed_kinds
+        installed_kinds |= {
             (m["spec"]["names"]["kind"], m["spec"]["versions"][0]["name"])
             for m in manifests
             if m["kind"] == "CustomResourceDefinition"

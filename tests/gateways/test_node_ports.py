@@ -29,7 +29,7 @@ from tests.network import documents
 ADDRESS = "203.0.113.7"
 NAT = {"gateway_address": ADDRESS}
 NODE_PORTS = {**NAT, "gateway_service": "NodePort"}
-RANGES = {"exposure": {"source_ranges": ["198.51.100.0/24"]}}
+SOURCE_RANGES = {"exposure": {"source_ranges": ["198.51.100.0/24"]}}
 INDY = {
     "platform": {"type": "indy"},
     "organizations": [{**organization, "cluster": "east"} for organization in documents.INDY["organizations"]],
@@ -52,7 +52,7 @@ def make_service(name, *node_ports, **spec):
     return {"kind": "Service", "metadata": {"namespace": "web", "name": name}, "spec": {"ports": ports, **spec}}
 
 
-def test_node_ports_never_change():
+def test_default_node_ports_are_derived_from_the_public_ports():
     cluster = make_network("haproxy", NODE_PORTS).clusters[0]
     node_ports = {port: choose_node_port(cluster, port) for port in (80, 443, 15010, 15011, 15013, 30303)}
     assert format_forwarding(node_ports) == (
@@ -60,15 +60,18 @@ def test_node_ports_never_change():
     )
 
 
-def test_only_stated_fields_are_stored():
+def test_unset_gateway_fields_are_not_stored():
     assert "gateway_" not in dump_record(make_network("haproxy"))
+
+
+@pytest.mark.parametrize("port_key", ["'443'", "443"], ids=["quoted-port", "unquoted-port"])
+def test_custom_node_ports_survive_saving_and_loading(port_key):
     network = make_network("haproxy", {**NODE_PORTS, "gateway_node_ports": {"443": 32443}})
-    assert parse(dump(network)).clusters == network.clusters
-    assert parse(dump(network).replace("'443'", "443")).clusters == network.clusters
+    assert parse(dump(network).replace("'443'", port_key)).clusters == network.clusters
 
 
 @pytest.mark.parametrize("gateway", ["haproxy", "ambassador"])
-def test_charts_get_the_node_ports_and_the_endpoints_stay(gateway):
+def test_gateway_chart_gets_the_node_ports_and_the_public_address(gateway):
     plan = build(make_network(gateway, NODE_PORTS))
     values = plan.step("east/gateway").values
     service = values.get("controller", values)["service"]
@@ -76,13 +79,27 @@ def test_charts_get_the_node_ports_and_the_endpoints_stay(gateway):
     assert service["type"] == "NodePort"
     assert {port["port"]: port["nodePort"] for port in ports} == plan.step("east/address").node_ports != {}
     assert service["annotations"]["external-dns.alpha.kubernetes.io/target"] == ADDRESS
-    assert plan.endpoints == build(make_network(gateway)).endpoints
-    targets = "the Kubernetes nodes that run a gateway pod" if gateway == "haproxy" else "any Kubernetes node"
-    assert f"forward to {targets}:" in render.text(plan)
+
+
+@pytest.mark.parametrize("gateway", ["haproxy", "ambassador"])
+def test_node_ports_do_not_change_the_endpoints(gateway):
+    assert build(make_network(gateway, NODE_PORTS)).endpoints == build(make_network(gateway)).endpoints
 
 
 @pytest.mark.parametrize(
-    ("defaults", "argument"), [(2026, ("publish-address", ADDRESS)), (2024, ("update-status", "false"))]
+    ("gateway", "targets"),
+    [("haproxy", "the Kubernetes nodes that run a gateway pod"), ("ambassador", "any Kubernetes node")],
+)
+def test_plan_says_which_kubernetes_nodes_to_forward_to(gateway, targets):
+    assert f"forward to {targets}:" in render.text(build(make_network(gateway, NODE_PORTS)))
+
+
+@pytest.mark.parametrize(
+    ("defaults", "argument"),
+    [
+        pytest.param(2026, ("publish-address", ADDRESS), id="defaults-2026"),
+        pytest.param(2024, ("update-status", "false"), id="defaults-2024"),
+    ],
 )
 def test_haproxy_does_not_publish_a_service_without_an_address(defaults, argument):
     controller = build(make_network("haproxy", NODE_PORTS, defaults=defaults)).step("east/gateway").values["controller"]
@@ -93,21 +110,37 @@ def test_haproxy_does_not_publish_a_service_without_an_address(defaults, argumen
 @pytest.mark.parametrize(
     ("cluster", "more", "code"),
     [
-        ({"gateway_service": "NodePort"}, {}, "gateway-address-missing"),
-        (NODE_PORTS, RANGES, "source-ranges-node-ports"),
-        (
+        pytest.param({"gateway_service": "NodePort"}, {}, "gateway-address-missing", id="node-ports-without-address"),
+        pytest.param(NODE_PORTS, SOURCE_RANGES, "source-ranges-node-ports", id="node-ports-with-source-ranges"),
+        pytest.param(
             {**NODE_PORTS, "gateway_annotations": {"service.beta.kubernetes.io/load-balancer-source-ranges": "::/0"}},
             {},
             "source-ranges-node-ports",
+            id="node-ports-with-source-range-annotation",
         ),
-        ({**NAT, "existing_gateway": {"namespace": "edge", "service": "edge"}}, {}, "gateway-setting"),
-        (NAT, {"gateway": {"type": "none"}}, "gateway-setting"),
-        ({"gateway_address": "203.0.113.700"}, {}, "gateway-address-form"),
-        ({"gateway_address": "router.example.net", "domain": "auto"}, {}, "gateway-address-form"),
-        ({"gateway_address": "router.example.net", "domain": None}, INDY, "gateway-address-form"),
+        pytest.param(
+            {**NAT, "existing_gateway": {"namespace": "edge", "service": "edge"}},
+            {},
+            "gateway-setting",
+            id="address-with-existing-gateway",
+        ),
+        pytest.param(NAT, {"gateway": {"type": "none"}}, "gateway-setting", id="address-without-gateway"),
+        pytest.param({"gateway_address": "203.0.113.700"}, {}, "gateway-address-form", id="invalid-ip-address"),
+        pytest.param(
+            {"gateway_address": "router.example.net", "domain": "auto"},
+            {},
+            "gateway-address-form",
+            id="host-name-with-automatic-domain",
+        ),
+        pytest.param(
+            {"gateway_address": "router.example.net", "domain": None},
+            INDY,
+            "gateway-address-form",
+            id="host-name-with-indy",
+        ),
     ],
 )
-def test_preset_is_refused(cluster, more, code):
+def test_invalid_gateway_settings_are_refused(cluster, more, code):
     problems = rules.problems(make_network("ambassador", cluster, **more))
     assert [problem.code for problem in problems if problem.severity == "error"] == [code]
 
@@ -115,26 +148,38 @@ def test_preset_is_refused(cluster, more, code):
 @pytest.mark.parametrize(
     ("cluster", "service_type", "private_addresses", "addresses"),
     [
-        (NODE_PORTS, "NodePort", [], (ADDRESS,)),
-        (NODE_PORTS, "ClusterIP", [], ()),
-        (NAT, "LoadBalancer", ["192.168.1.240"], (ADDRESS,)),
-        (NAT, "LoadBalancer", [], ()),
-        ({}, "LoadBalancer", ["192.168.1.240"], ("192.168.1.240",)),
+        pytest.param(NODE_PORTS, "NodePort", [], (ADDRESS,), id="node-ports"),
+        pytest.param(NODE_PORTS, "ClusterIP", [], (), id="not-a-node-port-service"),
+        pytest.param(NAT, "LoadBalancer", ["192.168.1.240"], (ADDRESS,), id="load-balancer-behind-nat"),
+        pytest.param(NAT, "LoadBalancer", [], (), id="pending-load-balancer"),
+        pytest.param({}, "LoadBalancer", ["192.168.1.240"], ("192.168.1.240",), id="no-public-address"),
     ],
 )
-def test_public_address_counts_once_there_is_a_target(cluster, service_type, private_addresses, addresses):
+def test_public_address_is_used_once_the_service_can_receive_traffic(
+    cluster, service_type, private_addresses, addresses
+):
     status = {"loadBalancer": {"ingress": [{"ip": address} for address in private_addresses]}}
     service = {**make_service("gateway", type=service_type), "status": status}
     assert balancer_addresses(convert_to_service(plan_address(cluster), service)) == addresses
 
 
-@pytest.mark.parametrize("rival", [make_service("shop", 30443), make_service("shop", healthCheckNodePort=30443)])
-def test_taken_node_port_is_refused_with_a_free_one(rival):
+SERVICES_ON_PORT_30443 = [
+    pytest.param(make_service("shop", 30443), id="node-port"),
+    pytest.param(make_service("shop", healthCheckNodePort=30443), id="health-check-node-port"),
+]
+
+
+@pytest.mark.parametrize("other_service", SERVICES_ON_PORT_30443)
+def test_node_port_in_use_is_refused_and_a_free_one_is_suggested(other_service):
     with pytest.raises(BevelError) as refusal:
-        refuse_taken_node_ports(plan_address(NODE_PORTS), [rival, make_service("blog", 32000)])
+        refuse_taken_node_ports(plan_address(NODE_PORTS), [other_service, make_service("blog", 32000)])
     assert refusal.value.details == ("node port 30443 (for port 443) is used by Service web/shop",)
     assert refusal.value.remedy.endswith("gateway_node_ports: {443: 32001}")
-    refuse_taken_node_ports(plan_address({**NODE_PORTS, "gateway_node_ports": {"443": 32001}}), [rival])
+
+
+@pytest.mark.parametrize("other_service", SERVICES_ON_PORT_30443)
+def test_custom_node_port_avoids_the_one_in_use(other_service):
+    refuse_taken_node_ports(plan_address({**NODE_PORTS, "gateway_node_ports": {"443": 32001}}), [other_service])
 
 
 def test_two_ports_cannot_share_a_node_port():
@@ -143,47 +188,68 @@ def test_two_ports_cannot_share_a_node_port():
     assert refusal.value.details == ("node port 31010 (for port 15010) is used by port 80 of the same gateway",)
 
 
-def compare(own, other, owner):
+def compare_with_neighbour(own, other, owner):
+    """Return the notice codes for deploying network `n` next to network `other`, whose shared gateway `owner` installed."""
     neighbours = {"east": (Neighbour("other", build(other).steps),)}
     shared = OtherNetworks(neighbours, {("east", "ingress-controller", "haproxy"): owner})
     return [notice.code for notice in compare_shared_gateways(build(own).steps, shared, "n")]
 
 
-def test_network_that_installed_a_shared_gateway_decides():
-    balancer, node_ports = make_network("haproxy"), make_network("haproxy", NODE_PORTS)
-    assert compare(node_ports, node_ports, "other") == []
-    assert compare(node_ports, balancer, "n") == ["gateway-settings-differ"]
+def test_shared_gateway_with_the_same_settings_gives_no_notice():
+    network = make_network("haproxy", NODE_PORTS)
+    assert compare_with_neighbour(network, network, owner="other") == []
+
+
+def test_owner_of_a_shared_gateway_can_change_its_settings_with_a_warning():
+    notices = compare_with_neighbour(make_network("haproxy", NODE_PORTS), make_network("haproxy"), owner="n")
+    assert notices == ["gateway-settings-differ"]
+
+
+def test_only_the_owner_of_a_shared_gateway_can_change_its_settings():
     with pytest.raises(BevelError, match="is managed by network other"):
-        compare(node_ports, balancer, "other")
+        compare_with_neighbour(make_network("haproxy", NODE_PORTS), make_network("haproxy"), owner="other")
+
+
+def test_shared_gateway_cannot_change_an_address_that_another_ledger_contains():
+    other = make_network("haproxy", {"domain": "192-0-2-1.sslip.io"})
     with pytest.raises(BevelError, match="ledger of network other contains the address"):
-        compare(node_ports, make_network("haproxy", {"domain": "192-0-2-1.sslip.io"}), "n")
+        compare_with_neighbour(make_network("haproxy", NODE_PORTS), other, owner="n")
 
 
-def test_shared_node_ports_refuse_source_ranges():
-    node_ports, restricted = make_network("haproxy", NODE_PORTS), make_network("haproxy", **RANGES)
-    for own, other, owner in ((node_ports, restricted, "n"), (restricted, node_ports, "other")):
-        with pytest.raises(BevelError, match="has source ranges") as refusal:
-            compare(own, other, owner)
-        assert "your own firewall" in refusal.value.remedy
+@pytest.mark.parametrize("owner", ["n", "other"], ids=["deploy-node-ports", "deploy-source-ranges"])
+def test_network_with_source_ranges_cannot_share_a_gateway_on_node_ports(owner):
+    node_ports, restricted = make_network("haproxy", NODE_PORTS), make_network("haproxy", **SOURCE_RANGES)
+    own, other = (node_ports, restricted) if owner == "n" else (restricted, node_ports)
+    with pytest.raises(BevelError, match="has source ranges") as refusal:
+        compare_with_neighbour(own, other, owner)
+    assert "your own firewall" in refusal.value.remedy
 
 
 @pytest.mark.parametrize(
-    ("former", "wanted", "more", "kinds"),
+    ("before", "after", "more", "kinds"),
     [
-        ({}, NAT, {}, ["warning"]),
-        (NODE_PORTS, {}, {}, ["warning"]),
-        ({"domain": "auto"}, {**NODE_PORTS, "domain": "auto"}, {}, ["warning"]),
-        ({"domain": "192-0-2-1.sslip.io"}, {**NAT, "domain": "auto"}, {}, ["never"]),
-        ({"domain": "203-0-113-7.sslip.io"}, {**NODE_PORTS, "domain": "auto"}, {}, ["warning"]),
-        ({}, NODE_PORTS, INDY, ["never"]),
-        (NAT, {"gateway_address": "203.0.113.8"}, INDY, ["never"]),
-        (NAT, NODE_PORTS, INDY, []),
+        pytest.param({}, NAT, {}, ["warning"], id="add-public-address"),
+        pytest.param(NODE_PORTS, {}, {}, ["warning"], id="leave-node-ports"),
+        pytest.param({"domain": "auto"}, {**NODE_PORTS, "domain": "auto"}, {}, ["warning"], id="automatic-domain"),
+        pytest.param(
+            {"domain": "192-0-2-1.sslip.io"}, {**NAT, "domain": "auto"}, {}, ["never"], id="domain-contains-old-address"
+        ),
+        pytest.param(
+            {"domain": "203-0-113-7.sslip.io"},
+            {**NODE_PORTS, "domain": "auto"},
+            {},
+            ["warning"],
+            id="domain-contains-new-address",
+        ),
+        pytest.param({}, NODE_PORTS, INDY, ["never"], id="indy-gets-an-address"),
+        pytest.param(NAT, {"gateway_address": "203.0.113.8"}, INDY, ["never"], id="indy-changes-its-address"),
+        pytest.param(NAT, NODE_PORTS, INDY, [], id="indy-keeps-its-address"),
     ],
 )
-def test_address_changes_unless_the_ledger_contains_it(former, wanted, more, kinds):
-    recorded_state = RecordedState.of(make_network("ambassador", former, **more))
+def test_gateway_address_can_change_unless_the_ledger_contains_it(before, after, more, kinds):
+    recorded_state = RecordedState.of(make_network("ambassador", before, **more))
     assert [
-        effect.kind for effect in list_gateway_effects(recorded_state, make_network("ambassador", wanted, **more))
+        effect.kind for effect in list_gateway_effects(recorded_state, make_network("ambassador", after, **more))
     ] == kinds
 
 
@@ -195,24 +261,32 @@ def test_indy_can_get_node_ports_before_its_genesis():
     assert [effect.kind for effect in effects] == ["warning"]
 
 
-def test_remedies_name_the_field_for_a_gateway_behind_nat():
-    def make_remedies(cluster, address):
-        return Remedies("east.example.com", (address,), 300, "edge/gateway", None, plan_address(cluster))
+def suggest_dns_remedy(load_balancer_address):
+    """Return the remedy for a DNS record that points to ADDRESS instead of the gateway's load balancer."""
+    remedies = Remedies("east.example.com", (load_balancer_address,), 300, "edge/gateway", None, plan_address({}))
+    return remedies.replace("a.east.example.com", [ADDRESS])
 
-    assert "clusters[].gateway_address" in make_remedies({}, "192.168.1.240").replace("a.east.example.com", [ADDRESS])
-    assert make_remedies({}, "192.0.2.1").replace("a.east.example.com", [ADDRESS]).startswith("Replace the record")
+
+def test_dns_remedy_suggests_gateway_address_for_a_private_load_balancer():
+    assert "clusters[].gateway_address" in suggest_dns_remedy("192.168.1.240")
+
+
+def test_dns_remedy_suggests_replacing_the_record_for_a_public_load_balancer():
+    assert suggest_dns_remedy("192.0.2.1").startswith("Replace the record")
 
 
 @pytest.mark.parametrize(
     ("cluster", "facts", "asked"),
     [
-        ({}, {"load_balancer": True}, []),
-        ({}, {"load_balancer": False}, ["gateway_service"]),
-        ({}, {"load_balancer": True, "has_private_addresses": True}, ["gateway_address"]),
-        (NODE_PORTS, {}, ["gateway_service", "gateway_address"]),
+        pytest.param({}, {"load_balancer": True}, [], id="public-load-balancer"),
+        pytest.param({}, {"load_balancer": False}, ["gateway_service"], id="no-load-balancer"),
+        pytest.param(
+            {}, {"load_balancer": True, "has_private_addresses": True}, ["gateway_address"], id="private-load-balancer"
+        ),
+        pytest.param(NODE_PORTS, {}, ["gateway_service", "gateway_address"], id="node-ports-in-the-preset"),
     ],
 )
-def test_wizard_asks_only_where_needed(cluster, facts, asked):
+def test_wizard_asks_for_service_type_and_address_only_if_the_cluster_needs_them(cluster, facts, asked):
     draft = Draft.of(make_network("haproxy", cluster))
     draft.record_survey_row(SurveyRow(context="east", server="https://east", **facts))
     fields = [field for group in questions.gateway(draft) for field in group.fields if not field.advanced]

@@ -1,4 +1,4 @@
-"""A value that somebody else has set is shown only if its form is harmless."""
+"""A value that a third party has set may be a secret, so it is masked unless its format is known to be harmless."""
 
 import json
 
@@ -12,8 +12,8 @@ from bevel_tui.masking.redaction import MASK
 from bevel_tui.records.snapshot import ChangedObject
 
 CONTAINER = ("spec", "template", "spec", "containers", "[node]")
-VARIABLE = (*CONTAINER, "env", "[SETTING]", "value")
-WORD = "tulipbridge"
+ENV_VALUE_PATH = (*CONTAINER, "env", "[SETTING]", "value")
+PASSWORD = "tulipbridge"
 
 
 @pytest.mark.parametrize(
@@ -23,68 +23,102 @@ WORD = "tulipbridge"
         "ghcr.io/hyperledger/fabric-peer:2.5.4", f"assets_1.0:{'0a' * 32}", "max-peers=25", '"timeout": "5s",', "--rpc-ws-enabled",
     ],
 )  # fmt: skip
-def test_harmless_forms_are_shown(text):
-    assert is_harmless(text, VARIABLE)
+def test_value_in_a_harmless_format_is_shown(text):
+    assert is_harmless(text, ENV_VALUE_PATH)
 
 
 @pytest.mark.parametrize(
     "text",
     [
-        WORD, f"admin:{WORD}", f"node:{WORD}@stats.test:3000", f"https://hooks.test/{WORD}", f"team/{WORD}:{WORD}", "ab" * 32,
-        "0x" + "12" * 32, "12" * 32, f"level={WORD}", f"--stats={WORD}", "--password=4711", f"25 # {WORD}", f"25\n{WORD}", "dHVsaXA=",
+        PASSWORD, f"admin:{PASSWORD}", f"node:{PASSWORD}@stats.test:3000", f"https://hooks.test/{PASSWORD}", f"team/{PASSWORD}:{PASSWORD}", "ab" * 32,
+        "0x" + "12" * 32, "12" * 32, f"level={PASSWORD}", f"--stats={PASSWORD}", "--password=4711", f"25 # {PASSWORD}", f"25\n{PASSWORD}", "dHVsaXA=",
     ],
 )  # fmt: skip
-def test_all_other_forms_are_masked(text):
-    assert not is_harmless(text, VARIABLE)
+def test_value_in_any_other_format_is_masked(text):
+    assert not is_harmless(text, ENV_VALUE_PATH)
 
 
-def test_a_word_is_a_name_only_in_fields_for_names():
-    assert is_harmless(WORD, ("spec", "selector", "app")) and is_harmless(WORD, ("spec", "ingressClassName"))
-    assert not is_harmless(WORD, ("data", "name")) and not is_harmless(WORD, ("metadata", "annotations", "type"))
+@pytest.mark.parametrize("path", ["spec.selector.app", "spec.ingressClassName"])
+def test_plain_word_is_shown_in_a_field_that_holds_a_name(path):
+    assert is_harmless(PASSWORD, tuple(path.split(".")))
+
+
+@pytest.mark.parametrize("path", ["data.name", "metadata.annotations.type"])
+def test_plain_word_is_masked_in_a_free_text_field(path):
+    assert not is_harmless(PASSWORD, tuple(path.split(".")))
 
 
 @pytest.mark.parametrize(
     ("path", "old", "new", "expected"),
     [
-        ((*CONTAINER, "env", "[STATS]"), None, {"name": "STATS", "value": WORD}, "containers[node].env[STATS] (added)"),
-        ((*CONTAINER, "env"), None, [{"name": "DB_PASS", "value": "4711"}], "containers[node].env (added)"),
-        ((*CONTAINER, "args"), ["run"], ["run", "-u", WORD], "containers[node].args"),
-        ((*CONTAINER, "args"), ["--token", "1234"], ["--token", "4711"], "containers[node].args"),
-        (
+        pytest.param(
+            (*CONTAINER, "env", "[STATS]"),
+            None,
+            {"name": "STATS", "value": PASSWORD},
+            "containers[node].env[STATS] (added)",
+            id="added-variable",
+        ),
+        pytest.param(
+            (*CONTAINER, "env"),
+            None,
+            [{"name": "DB_PASS", "value": "4711"}],
+            "containers[node].env (added)",
+            id="added-variable-list",
+        ),
+        pytest.param(
+            (*CONTAINER, "args"), ["run"], ["run", "-u", PASSWORD], "containers[node].args", id="added-argument"
+        ),
+        pytest.param(
+            (*CONTAINER, "args"), ["--token", "1234"], ["--token", "4711"], "containers[node].args", id="changed-token"
+        ),
+        pytest.param(
             (*CONTAINER, "args"),
             ["run", "--peers=5"],
             ["run", "--peers=9"],
             "containers[node].args: --peers=5 -> --peers=9",
+            id="harmless-argument",
         ),
-        (("metadata", "annotations", "hook"), None, f"https://hooks.test/{WORD}", "annotations.hook (added)"),
-        (("data", "node.toml"), "a=1", f"a=1\nstats='{WORD}'", "node.toml"),
-        (("data", "node.toml"), "a=1", f"a=2\nstats='{WORD}'", f"node.toml: a=1 -> a=2 {MASK}"),
+        pytest.param(
+            ("metadata", "annotations", "hook"),
+            None,
+            f"https://hooks.test/{PASSWORD}",
+            "annotations.hook (added)",
+            id="added-annotation",
+        ),
+        pytest.param(("data", "node.toml"), "a=1", f"a=1\nstats='{PASSWORD}'", "node.toml", id="added-config-line"),
+        pytest.param(
+            ("data", "node.toml"),
+            "a=1",
+            f"a=2\nstats='{PASSWORD}'",
+            f"node.toml: a=1 -> a=2 {MASK}",
+            id="harmless-and-secret-config-lines",
+        ),
     ],
 )
-def test_a_manual_change_stores_no_masked_value(path, old, new, expected):
+def test_recorded_manual_change_contains_no_secret(path, old, new, expected):
     change = record_changes(ChangedObject("StatefulSet", "org", "node", "node", 1, ()), [FieldChange(path, old, new)])
     assert describe_fields(change) == expected
-    assert WORD not in repr(change) and "4711" not in repr(change)
+    assert PASSWORD not in repr(change) and "4711" not in repr(change)
 
 
-def test_a_whole_object_keeps_what_helm_has_set():
-    mark = {"f:metadata": {"f:annotations": {"f:meta.helm.sh/release-name": {}}}}
+def test_values_set_by_helm_are_shown_and_third_party_values_are_masked():
+    release_annotation = {"f:metadata": {"f:annotations": {"f:meta.helm.sh/release-name": {}}}}
     managers = [
-        {"manager": "helm", "fieldsV1": {**mark, "f:data": {"f:ours": {}}}},
+        {"manager": "helm", "fieldsV1": {**release_annotation, "f:data": {"f:ours": {}}}},
         {"manager": "kubectl-edit", "fieldsV1": {"f:data": {"f:theirs": {}}}},
     ]
     metadata = {"name": "node", "annotations": {"meta.helm.sh/release-name": "node"}, "managedFields": managers}
-    masked = mask_foreign_values({"metadata": metadata, "data": {"ours": "any text", "theirs": f"a=1\nb={WORD}"}})
+    masked = mask_foreign_values({"metadata": metadata, "data": {"ours": "any text", "theirs": f"a=1\nb={PASSWORD}"}})
     assert masked == {"metadata": metadata, "data": {"ours": "any text", "theirs": f"a=1\n{MASK}"}}
 
 
-def test_a_pod_has_no_known_author():
+def test_all_values_of_a_pod_are_treated_as_third_party():
     container = {
         "name": "node",
-        "args": ["--stats", WORD],
-        "env": [{"name": "A", "value": WORD}, {"name": "B", "value": "5s"}],
+        "args": ["--stats", PASSWORD],
+        "env": [{"name": "A", "value": PASSWORD}, {"name": "B", "value": "5s"}],
     }
     masked = json.dumps(
         mask_foreign_values({"kind": "Pod", "metadata": {"name": "node-0"}, "spec": {"containers": [container]}})
     )
-    assert WORD not in masked and "5s" in masked and "--stats" in masked
+    assert PASSWORD not in masked and "5s" in masked and "--stats" in masked

@@ -1,4 +1,4 @@
-"""From a file or a name to a Network, or to every problem at once."""
+"""Loading a preset from a file or by name returns a Network, or reports all of its problems at once."""
 
 from __future__ import annotations
 
@@ -15,33 +15,41 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 from tests.network.documents import BESU, FABRIC, Json, change
 
 
-def refused(text: str) -> BevelError:
+def parse_invalid(text: str) -> BevelError:
     with pytest.raises(BevelError) as caught:
         parse(text, source="p.yaml")
     assert caught.value.exit_code == ExitCode.USAGE
     return caught.value
 
 
-def details(document: Json) -> tuple[str, ...]:
-    error = refused(yaml.safe_dump(document, sort_keys=False))
+def list_problems(document: Json) -> tuple[str, ...]:
+    error = parse_invalid(yaml.safe_dump(document, sort_keys=False))
     assert error.code == Code.PRESET_INVALID
     return error.details
 
 
-# ---------------------------------------------------------------- finding
+# ---------------------------------------------------------------- finding and reading the file
 
 
-def test_a_file(tmp_path: Path) -> None:
+def test_preset_is_loaded_from_a_file_without_an_extension(tmp_path: Path) -> None:
     file = tmp_path / "mine"
     file.write_text(yaml.safe_dump(BESU), encoding="utf-8")
     assert load(str(file)).name == "net"
 
 
-def test_a_file_wins_over_a_shipped_name(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.parametrize(
+    ("argument", "network_name"),
+    [
+        pytest.param("besu-one-cluster", "net", id="same-name"),
+        pytest.param("besu-one-cluster.yaml", "besu-one-cluster", id="other-extension"),
+    ],
+)
+def test_file_overrides_a_shipped_preset_only_with_its_exact_name(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, argument: str, network_name: str
+) -> None:
     monkeypatch.chdir(tmp_path)
     Path("besu-one-cluster").write_text(yaml.safe_dump(BESU), encoding="utf-8")
-    assert load("besu-one-cluster").name == "net"
-    assert load("besu-one-cluster.yaml").name == "besu-one-cluster"
+    assert load(argument).name == network_name
 
 
 def test_missing_file_suggests_the_nearest_shipped_preset() -> None:
@@ -51,23 +59,23 @@ def test_missing_file_suggests_the_nearest_shipped_preset() -> None:
     assert caught.value.remedy == "Did you mean besu-two-clusters?"
 
 
-@pytest.mark.parametrize("typed", ["trad.yaml", "trade.yml", "trade"])
-def test_a_similar_file_in_the_folder_is_suggested(tmp_path: Path, typed: str) -> None:
+@pytest.mark.parametrize("file_name", ["trad.yaml", "trade.yml", "trade"])
+def test_a_similar_file_in_the_folder_is_suggested(tmp_path: Path, file_name: str) -> None:
     (tmp_path / "trade.yaml").touch()
     with pytest.raises(BevelError) as caught:
-        load(str(tmp_path / typed))
+        load(str(tmp_path / file_name))
     assert caught.value.remedy == f"Did you mean {tmp_path}/trade.yaml?"
 
 
-@pytest.mark.parametrize("name", ["", "nul\0", "x" * 5000, "."])
-def test_names_that_are_no_files(name: str) -> None:
+@pytest.mark.parametrize("name", ["", "nul\0", "x" * 5000, "."], ids=["empty", "null-byte", "too-long", "folder"])
+def test_name_that_cannot_be_a_file_is_reported_as_missing(name: str) -> None:
     with pytest.raises(BevelError) as caught:
         load(name)
     assert caught.value.code == Code.PRESET_MISSING
 
 
 @pytest.mark.skipif(os.geteuid() == 0, reason="root can read every file")
-def test_unreadable_file(tmp_path: Path) -> None:
+def test_unreadable_file_is_reported_as_permission_denied(tmp_path: Path) -> None:
     file = tmp_path / "p.yaml"
     file.write_text("a: 1")
     file.chmod(0)
@@ -75,14 +83,14 @@ def test_unreadable_file(tmp_path: Path) -> None:
         load(str(file))
 
 
-def test_huge_file(tmp_path: Path) -> None:
+def test_file_larger_than_the_limit_is_refused(tmp_path: Path) -> None:
     file = tmp_path / "p.yaml"
     file.write_bytes(b"#" * (MAX_SIZE + 1))
     with pytest.raises(BevelError, match="larger than 1 MiB"):
         load(str(file))
 
 
-def test_binary_file(tmp_path: Path) -> None:
+def test_invalid_utf8_is_reported_with_its_line_and_column(tmp_path: Path) -> None:
     file = tmp_path / "p.yaml"
     file.write_bytes(b"a: 1\nb: \xff\xfe")
     with pytest.raises(BevelError, match="line 2, column 4") as caught:
@@ -90,13 +98,13 @@ def test_binary_file(tmp_path: Path) -> None:
     assert caught.value.code == Code.PRESET_SYNTAX
 
 
-def test_byte_order_mark_is_no_matter(tmp_path: Path) -> None:
+def test_byte_order_mark_is_ignored(tmp_path: Path) -> None:
     file = tmp_path / "p.yaml"
     file.write_bytes(b"\xef\xbb\xbf" + yaml.safe_dump(BESU).encode())
     assert load(str(file)).name == "net"
 
 
-def test_a_pipe_can_be_read(tmp_path: Path) -> None:
+def test_preset_is_loaded_from_a_pipe(tmp_path: Path) -> None:
     read, write = os.pipe()
     os.write(write, yaml.safe_dump(BESU).encode())
     os.close(write)
@@ -110,14 +118,16 @@ def test_a_pipe_can_be_read(tmp_path: Path) -> None:
 
 
 def test_syntax_error_has_line_and_column() -> None:
-    error = refused("apiVersion: bevel-tui/v1\nkind: Network\n\tname: x\n")
+    error = parse_invalid("apiVersion: bevel-tui/v1\nkind: Network\n\tname: x\n")
     assert error.code == Code.PRESET_SYNTAX
     assert error.message.startswith("p.yaml at line 3, column 1: ")
 
 
-@pytest.mark.parametrize("text", ["", "- a\n- b\n", "just text", "42", "null"])
-def test_documents_that_are_no_mapping(text: str) -> None:
-    assert refused(text).code in (Code.PRESET_SYNTAX, Code.PRESET_INVALID)
+@pytest.mark.parametrize(
+    "text", ["", "- a\n- b\n", "just text", "42", "null"], ids=["empty", "list", "string", "number", "null"]
+)
+def test_document_that_is_not_a_mapping_is_refused(text: str) -> None:
+    assert parse_invalid(text).code in (Code.PRESET_SYNTAX, Code.PRESET_INVALID)
 
 
 # ---------------------------------------------------------------- fields
@@ -172,30 +182,34 @@ def test_documents_that_are_no_mapping(text: str) -> None:
         ("placement", {"node_selector": {"disk": 1}}, "placement.node_selector.disk"),
     ],
 )
-def test_one_plain_sentence_per_wrong_field(path: str, value: object, expected: str) -> None:
-    (line,) = [d for d in details(change(BESU, (path, value))) if expected in d]
+def test_invalid_field_is_reported_once_with_its_line(path: str, value: object, expected: str) -> None:
+    (line,) = [d for d in list_problems(change(BESU, (path, value))) if expected in d]
     assert " (line " in line
 
 
-def test_a_mistyped_required_key_is_one_problem() -> None:
-    (line,) = details(change(BESU, ("clusters.0.contxt", "x"), ("clusters.0.context", ...)))
+def test_misspelled_required_key_is_not_also_reported_as_missing() -> None:
+    (line,) = list_problems(change(BESU, ("clusters.0.contxt", "x"), ("clusters.0.context", ...)))
     assert line.startswith("clusters[0].contxt (line 11):") and "`context`" in line
 
 
-def test_a_rule_says_nothing_of_a_key_that_was_mistyped() -> None:
+def test_validation_rule_does_not_report_a_misspelled_key_again() -> None:
     changes = [("gateway.type", "ambassador"), ("clusters.0.domain", ...), ("clusters.0.domian", "east.example.test")]
-    (line,) = [found for found in details(change(BESU, *changes)) if "clusters[0]" in found]
+    (line,) = [problem for problem in list_problems(change(BESU, *changes)) if "clusters[0]" in problem]
     assert line.startswith("clusters[0].domian (line ") and "`domain`" in line
 
 
-@pytest.mark.parametrize("value", ["hunter2", 12345, {"value": "hunter2"}, {"env": "hunter2!"}, ["hunter2"]])
-def test_a_pasted_secret_is_refused_and_not_repeated(value: object) -> None:
+@pytest.mark.parametrize(
+    "value",
+    ["hunter2", 12345, {"value": "hunter2"}, {"env": "hunter2!"}, ["hunter2"]],
+    ids=["string", "number", "unknown-key", "invalid-variable-name", "list"],
+)
+def test_inline_secret_is_refused_without_being_printed(value: object) -> None:
     document = change(
         BESU,
         ("platform.account_password", value),
         ("vault", {"address": "https://user:hunter2@vault.example.com", "token": value}),
     )
-    lines = details(document)
+    lines = list_problems(document)
     assert any(line.startswith("vault.token") for line in lines)
     assert any(line.startswith("platform.account_password") for line in lines)
     assert "hunter2" not in "\n".join(lines).replace("unknown key `hunter2`", "")
@@ -203,13 +217,13 @@ def test_a_pasted_secret_is_refused_and_not_repeated(value: object) -> None:
 
 
 def test_control_characters_do_not_reach_the_terminal() -> None:
-    error = refused('apiVersion: "\\e[31mred"\nkind: Network\n"\\e]0;x": 1\n')
+    error = parse_invalid('apiVersion: "\\e[31mred"\nkind: Network\n"\\e]0;x": 1\n')
     text = "\n".join([error.message, *error.details])
     assert "\x1b" not in text
     assert "\\x1b" in text
 
 
-# ---------------------------------------------------------------- all at once
+# ---------------------------------------------------------------- several problems, warnings and rules
 
 
 def test_all_problems_are_reported_in_line_order() -> None:
@@ -230,7 +244,7 @@ organizations:
     cluster: eest
     fabric: {orderers: 2, peers: four}
 """
-    error = refused(text)
+    error = parse_invalid(text)
     assert error.message == f"p.yaml has {len(error.details)} problems"
     starts = [line.split(":")[0] for line in error.details]
     assert starts == [
@@ -245,19 +259,19 @@ organizations:
     ]
 
 
-def test_rules_are_silent_about_what_was_refused_already() -> None:
-    lines = details(change(BESU, ("gateway.type", "haproxi"), ("clusters.1.domain", "no domain")))
+def test_validation_rules_do_not_report_an_invalid_field_again() -> None:
+    lines = list_problems(change(BESU, ("gateway.type", "haproxi"), ("clusters.1.domain", "no domain")))
     assert [line.split(" ")[0] for line in lines] == ["gateway.type", "clusters[1].domain"]
 
 
 def test_invalid_organization_name_does_not_hide_other_problems() -> None:
-    lines = details(change(BESU, ("gateway.type", "istio"), ("organizations.1.name", "Carrier_Org")))
+    lines = list_problems(change(BESU, ("gateway.type", "istio"), ("organizations.1.name", "Carrier_Org")))
     assert [line.split(" ")[0] for line in lines] == ["gateway.type", "organizations[1].name"]
 
 
-def test_later_rules_do_not_refuse_a_stored_preset() -> None:
+def test_stored_preset_is_not_checked_against_the_validation_rules() -> None:
     stored = yaml.safe_dump(change(BESU, ("gateway.type", "istio")))
-    refused(stored)
+    parse_invalid(stored)
     assert parse_stored(stored, source="founding.yaml").gateway.type == "istio"
 
 
@@ -267,14 +281,14 @@ def test_stored_preset_with_invalid_values_is_refused() -> None:
     assert caught.value.code == Code.PRESET_INVALID
 
 
-def test_many_problems_are_counted() -> None:
-    error = refused("kind: Network\n" + "\n".join(f"k{i}: 1" for i in range(100)))
+def test_long_list_of_problems_is_truncated_and_counted() -> None:
+    error = parse_invalid("kind: Network\n" + "\n".join(f"k{i}: 1" for i in range(100)))
     assert error.details[-1].startswith("... and ")
     assert error.message.endswith(" problems")
     assert int(error.message.split()[-2]) >= 100
 
 
-def test_warnings_come_with_the_document() -> None:
+def test_valid_preset_is_returned_with_its_warnings() -> None:
     document = parse_document(yaml.safe_dump(change(FABRIC, ("organizations.0.fabric.orderers", 2))), source="x")
     (warning,) = document.warnings
     assert warning.startswith("organizations[0].fabric.orderers (line ")
@@ -290,8 +304,8 @@ def test_secret_references_are_not_resolved(monkeypatch: pytest.MonkeyPatch) -> 
 
 @pytest.mark.parametrize("name", shipped.names())
 def test_shipped_presets_load_by_name_without_problems(name: str) -> None:
-    # whose registry has licensed images, no shipped preset can know; and they run without any secret, so they keep
-    # the passwords of Bevel's samples
+    # Two warnings are expected. A shipped preset cannot know which registry has your licensed images, and it keeps
+    # Bevel's sample passwords so that it runs without any secrets.
     expected = ["licence from R3", "password"]
     if name == "besu-laptop":  # four validators do not fit in 2 GiB
         expected.append("Byzantine fault tolerance")
@@ -299,7 +313,7 @@ def test_shipped_presets_load_by_name_without_problems(name: str) -> None:
     assert load(f"{name}.yaml").name == name
 
 
-def test_the_promised_presets_are_shipped() -> None:
+def test_basic_besu_and_fabric_presets_are_shipped() -> None:
     assert set(shipped.names()) >= {
         "besu-one-cluster",
         "besu-two-clusters",
@@ -308,27 +322,35 @@ def test_the_promised_presets_are_shipped() -> None:
     }
 
 
-def test_a_network_yaml_of_bevel_is_no_preset(tmp_path: Path) -> None:
+def test_bevel_network_yaml_is_refused_with_the_command_to_import_it(tmp_path: Path) -> None:
     path = tmp_path / "my network.yaml"
     path.write_text("network:\n  type: besu\n  organizations: []\n")
-    with pytest.raises(BevelError, match=r"is a Bevel network\.yaml") as refused:
+    with pytest.raises(BevelError, match=r"is a Bevel network\.yaml") as caught:
         load(str(path))
-    assert refused.value.remedy.endswith(f"bevel-tui import '{path}' > preset.yaml")
+    assert caught.value.remedy.endswith(f"bevel-tui import '{path}' > preset.yaml")
 
 
-def test_a_running_network_keeps_a_version_that_no_new_network_gets() -> None:
-    late_clique = change(BESU, ("platform.version", "26.8.0"), ("platform.consensus", "clique"))
-    preset = yaml.safe_dump(late_clique)
-    document = parse_document(preset)
+UNSUPPORTED_CLIQUE = change(BESU, ("platform.version", "26.8.0"), ("platform.consensus", "clique"))
+
+
+def test_unsupported_version_is_only_a_warning_for_a_running_network() -> None:
+    document = parse_document(yaml.safe_dump(UNSUPPORTED_CLIQUE))
     assert any("23.10.0" in warning and "26.2.0" in warning for warning in document.warnings)
     assert build(document.network).steps
+
+
+def test_unsupported_version_is_refused_for_a_new_network() -> None:
+    document = parse_document(yaml.safe_dump(UNSUPPORTED_CLIQUE))
     with pytest.raises(BevelError) as refusal:
         refuse_new_network(document.network)
     assert refusal.value.code == Code.PRESET_INVALID and "platform.version" in refusal.value.details[0]
-    assert len(details(change(late_clique, ("organizations.1.cluster", "nowhere")))) > 1
 
 
-def test_domains_of_the_command_line_count_before_the_rules() -> None:
+def test_unsupported_version_is_listed_with_the_errors_of_an_invalid_preset() -> None:
+    assert len(list_problems(change(UNSUPPORTED_CLIQUE, ("organizations.1.cluster", "nowhere")))) > 1
+
+
+def test_domains_from_the_command_line_are_applied_before_validation() -> None:
     preset = yaml.safe_dump(change(BESU, ("clusters.0.domain", ...), ("clusters.1.domain", ...)))
     with pytest.raises(BevelError):
         parse_document(preset)

@@ -1,4 +1,4 @@
-"""Shipped presets say themselves what they are for."""
+"""The presets that ship with bevel-tui: their descriptions, and their effect on running networks."""
 
 from __future__ import annotations
 
@@ -25,15 +25,18 @@ def test_preset_with_another_gateway_names_the_recommended_one(name: str) -> Non
 
 
 @pytest.mark.parametrize("name", shipped.names())
-def test_every_preset_tells_something(name: str) -> None:
-    told = shipped.about(name)
-    assert told.endswith(".") and len(told) > 20
-    assert "$schema" not in told
+def test_every_preset_has_a_description(name: str) -> None:
+    description = shipped.about(name)
+    assert description.endswith(".") and len(description) > 20
+    assert "$schema" not in description
 
 
-def test_what_is_not_shipped_is_told_of_by_nobody() -> None:
+def test_describing_an_unknown_preset_raises_key_error() -> None:
     with pytest.raises(KeyError):
         shipped.about("no-such-preset")
+
+
+def test_reading_an_unknown_preset_returns_none() -> None:
     assert shipped.read("no-such-preset") is None
 
 

@@ -1,4 +1,4 @@
-"""The rule for stopping a node, on all platforms."""
+"""The stop rule decides whether a node can be stopped without breaking a quorum, on all platforms."""
 
 from __future__ import annotations
 
@@ -14,63 +14,73 @@ def find_node(nodes, name):
     return next(node for node in nodes if name in (node.release, str(node)))
 
 
-def evaluate(document, name, **names_by_state):
-    """The kind of the service that objects to the stop, or None."""
-    whole = network(document)
-    nodes = list_ledger_nodes(whole)
+def find_blocking_service(document, name, **names_by_state):
+    """Return the kind of service that would lose its quorum if the node stopped, or None if the node can stop.
+
+    Keyword arguments list nodes by state, as in `down=["validator-4"]`. All other nodes are working.
+    """
+    parsed_network = network(document)
+    nodes = list_ledger_nodes(parsed_network)
     states = dict.fromkeys(nodes, "working")
     for state, names in names_by_state.items():
         states |= {find_node(nodes, other): state.replace("_", "-") for other in names}
-    objection = find_quorum_shortfall(list_services(whole), find_node(nodes, name), states)
-    return objection and objection.service.kind
+    shortfall = find_quorum_shortfall(list_services(parsed_network), find_node(nodes, name), states)
+    return shortfall and shortfall.service.kind
 
 
 @pytest.mark.parametrize(
-    ("document", "spare"),
+    ("document", "tolerated_failures"),
     [
-        *((besu(total), spare) for total, spare in {3: 1, 4: 1, 5: 1, 6: 2, 7: 2, 9: 3}.items()),
-        (besu(5, "clique"), 2),
-        (QUORUM, 1),
-        (fabric(1, orderers=3), 1),
-        (fabric(1, orderers=4), 1),
-        (fabric(1, orderers=5), 2),
-        (INDY, 1),
-        (change(INDY, ("organizations.1.indy.stewards", 6)), 1),
-        (change(INDY, ("organizations.1.indy.stewards", 7)), 2),
-        (SUBSTRATE, 1),
-        (change(SUBSTRATE, ("organizations.0.substrate.validators", 4)), 1),
+        pytest.param(besu(3), 1, id="qbft-3"),
+        pytest.param(besu(4), 1, id="qbft-4"),
+        pytest.param(besu(5), 1, id="qbft-5"),
+        pytest.param(besu(6), 2, id="qbft-6"),
+        pytest.param(besu(7), 2, id="qbft-7"),
+        pytest.param(besu(9), 3, id="qbft-9"),
+        pytest.param(besu(5, "clique"), 2, id="clique-5"),
+        pytest.param(QUORUM, 1, id="goquorum"),
+        pytest.param(fabric(1, orderers=3), 1, id="raft-3"),
+        pytest.param(fabric(1, orderers=4), 1, id="raft-4"),
+        pytest.param(fabric(1, orderers=5), 2, id="raft-5"),
+        pytest.param(INDY, 1, id="indy"),
+        pytest.param(change(INDY, ("organizations.1.indy.stewards", 6)), 1, id="indy-6"),
+        pytest.param(change(INDY, ("organizations.1.indy.stewards", 7)), 2, id="indy-7"),
+        pytest.param(SUBSTRATE, 1, id="substrate"),
+        pytest.param(change(SUBSTRATE, ("organizations.0.substrate.validators", 4)), 1, id="substrate-4"),
     ],
 )
 @pytest.mark.parametrize("state", ["down", "unknown", "cut_off", "missing_turns"])
-def test_a_voter_stops_only_while_a_quorum_remains(document, spare, state):
+def test_voter_can_stop_only_if_a_quorum_remains(document, tolerated_failures, state):
     first, *others = map(str, list_services(network(document))[0].quorum.parts)
-    assert evaluate(document, first, **{state: others[: spare - 1]}) is None
-    assert evaluate(document, first, **{state: others[:spare]}) == "consensus"
+    assert find_blocking_service(document, first, **{state: others[: tolerated_failures - 1]}) is None
+    assert find_blocking_service(document, first, **{state: others[:tolerated_failures]}) == "consensus"
 
 
-def test_down_nodes_stop_although_the_quorum_is_lost():
-    down = ["validator-3", "validator-4"]
-    assert evaluate(BESU, "validator-4", down=down) is None
-    assert evaluate(BESU, "validator-1", down=down) == "consensus"
+def test_down_voter_can_stop_after_the_quorum_is_lost():
+    assert find_blocking_service(BESU, "validator-4", down=["validator-3", "validator-4"]) is None
+
+
+def test_working_voter_cannot_stop_after_the_quorum_is_lost():
+    assert find_blocking_service(BESU, "validator-1", down=["validator-3", "validator-4"]) == "consensus"
 
 
 @pytest.mark.parametrize("state", ["cut_off", "missing_turns", "behind", "inactive"])
-def test_a_voter_that_takes_no_part_may_always_stop(state):
-    assert evaluate(BESU, "validator-4", down=["validator-3"], **{state: ["validator-4"]}) is None
+def test_voter_that_is_not_participating_can_always_stop(state):
+    assert find_blocking_service(BESU, "validator-4", down=["validator-3"], **{state: ["validator-4"]}) is None
 
 
-def test_stalled_voters_may_stop_if_enough_of_them_run():
+def test_stalled_voter_can_stop_if_a_quorum_of_voters_is_running():
     stalled = ["validator-1", "validator-2", "validator-3"]
-    assert evaluate(BESU, "validator-1", stalled=stalled, down=["validator-4"]) is None
+    assert find_blocking_service(BESU, "validator-1", stalled=stalled, down=["validator-4"]) is None
 
 
 @pytest.mark.parametrize("state", ["down", "unknown", "behind"])
-def test_stalled_survivors_keep_running_until_the_others_are_back(state):
+def test_stalled_voter_cannot_stop_while_too_many_others_are_unavailable(state):
     others = {state: ["validator-3", "validator-4"]}
-    assert evaluate(BESU, "validator-1", stalled=["validator-1", "validator-2"], **others) == "consensus"
+    assert find_blocking_service(BESU, "validator-1", stalled=["validator-1", "validator-2"], **others) == "consensus"
 
 
-def test_the_objection_names_the_quorum_and_missing_nodes():
+def test_shortfall_names_the_quorum_and_the_missing_nodes():
     nodes = list_ledger_nodes(network(BESU))
     states = {**dict.fromkeys(nodes, "working"), nodes[3]: "down"}
     assert str(find_quorum_shortfall(list_services(network(BESU)), nodes[0], states)) == (
@@ -78,54 +88,74 @@ def test_the_objection_names_the_quorum_and_missing_nodes():
     )
 
 
-def test_one_of_two_orderers_stops_unless_the_other_is_down():
-    assert evaluate(fabric(1, orderers=2), "orderer1") is None
-    assert evaluate(fabric(1, orderers=2), "orderer1", unknown=["orderer2"]) is None
-    assert evaluate(fabric(1, orderers=2), "orderer1", down=["orderer2"]) == "consensus"
+@pytest.mark.parametrize(("other_state", "service"), [("working", None), ("unknown", None), ("down", "consensus")])
+def test_one_of_two_orderers_can_stop_unless_the_other_is_down(other_state, service):
+    assert find_blocking_service(fabric(1, orderers=2), "orderer1", **{other_state: ["orderer2"]}) == service
 
 
-def test_peers_stop_as_the_endorsement_policy_permits():
-    assert evaluate(fabric(2, 2), "a/peer0", down=["b/peer0"]) is None
-    assert evaluate(fabric(2, 2), "a/peer0", down=["a/peer1"]) == "endorsement"
-    assert evaluate(fabric(2, 1), "a/peer0", unknown=["b/peer0"]) is None
-    assert evaluate(fabric(1, 1, 1), "a/peer0") is None
-    assert evaluate(fabric(1, 1, 1), "a/peer0", down=["c/cc-assets"]) == "endorsement"
-    anyone = "OR('aMSP.peer','bMSP.peer','cMSP.peer')"
-    assert evaluate(fabric(1, 1, 1, policy=anyone), "a/peer0", down=["c/peer0"]) is None
-    assert evaluate(fabric(2, 1, 1, policy=anyone), "a/peer0", down=["a/peer1"]) == "access"
+ANY_ORGANIZATION = "OR('aMSP.peer','bMSP.peer','cMSP.peer')"
+
+
+@pytest.mark.parametrize(
+    ("document", "states", "service"),
+    [
+        pytest.param(fabric(2, 2), {"down": ["b/peer0"]}, None, id="peer-of-another-organization-down"),
+        pytest.param(fabric(2, 2), {"down": ["a/peer1"]}, "endorsement", id="own-second-peer-down"),
+        pytest.param(fabric(2, 1), {"unknown": ["b/peer0"]}, None, id="peer-of-another-organization-unknown"),
+        pytest.param(fabric(1, 1, 1), {}, None, id="majority-remains"),
+        pytest.param(fabric(1, 1, 1), {"down": ["c/cc-assets"]}, "endorsement", id="chaincode-down-breaks-majority"),
+        pytest.param(fabric(1, 1, 1, policy=ANY_ORGANIZATION), {"down": ["c/peer0"]}, None, id="one-endorser-suffices"),
+        pytest.param(fabric(2, 1, 1, policy=ANY_ORGANIZATION), {"down": ["a/peer1"]}, "access", id="own-last-peer"),
+    ],
+)
+def test_peer_can_stop_unless_endorsement_or_access_depends_on_it(document, states, service):
+    assert find_blocking_service(document, "a/peer0", **states) == service
 
 
 @pytest.mark.parametrize(
     ("document", "name", "paused"),
     [
-        (BESU, "validator-1", []),
-        (besu(1), "validator-1", ["the ledger"]),
-        (fabric(2, orderers=2), "orderer2", ["channel allchannel"]),
-        (fabric(2, 1), "a/peer0", []),
-        (fabric(2, 1), "b/peer0", ["chaincode assets on channel allchannel"]),
-        (fabric(1, 1, 1), "b/peer0", []),
-        (fabric(1, 1), "b/cc-assets", []),
-        (CORDA, "notary-supplychain-1", ["notarization by notary-supplychain-1"]),
-        (ENTERPRISE, "notary-supplychain-1", ["notarization by notary-supplychain-1"]),
+        pytest.param(BESU, "validator-1", [], id="one-of-four-validators"),
+        pytest.param(besu(1), "validator-1", ["the ledger"], id="only-validator"),
+        pytest.param(fabric(2, orderers=2), "orderer2", ["channel allchannel"], id="one-of-two-orderers"),
+        pytest.param(fabric(2, 1), "a/peer0", [], id="one-of-two-peers"),
+        pytest.param(
+            fabric(2, 1), "b/peer0", ["chaincode assets on channel allchannel"], id="only-peer-of-a-required-endorser"
+        ),
+        pytest.param(fabric(1, 1, 1), "b/peer0", [], id="one-of-three-endorsers"),
+        pytest.param(fabric(1, 1), "b/cc-assets", [], id="chaincode-server"),
+        pytest.param(CORDA, "notary-supplychain-1", ["notarization by notary-supplychain-1"], id="corda-notary"),
+        pytest.param(
+            ENTERPRISE, "notary-supplychain-1", ["notarization by notary-supplychain-1"], id="corda-enterprise-notary"
+        ),
     ],
 )
-def test_services_without_a_spare_node_pause(document, name, paused):
-    whole = network(document)
-    effects = list_pauses(whole, {find_node(list_ledger_nodes(whole), name).id})
+def test_restart_warns_about_services_that_have_no_spare_node(document, name, paused):
+    parsed_network = network(document)
+    effects = list_pauses(parsed_network, {find_node(list_ledger_nodes(parsed_network), name).id})
     assert [effect.subject for effect in effects if effect.kind == "warning"] == paused
 
 
 def list_lanes(document):
-    whole = network(document)
-    return [list(map(str, lane)) for lane in plan_lanes(list_services(whole), list_stoppable_nodes(whole))]
+    """Return the node names by lane. The nodes of a lane restart one at a time, and lanes run in parallel."""
+    parsed_network = network(document)
+    return [
+        list(map(str, lane)) for lane in plan_lanes(list_services(parsed_network), list_stoppable_nodes(parsed_network))
+    ]
 
 
-def test_nodes_that_weaken_one_quorum_share_a_lane():
+@pytest.mark.parametrize(
+    ("document", "last_lane"),
+    [
+        pytest.param(fabric(2, 2), ["b/peer0", "b/peer1"], id="peers-of-one-organization"),
+        pytest.param(fabric(2, 1, 1), ["b/peer0", "c/peer0"], id="sole-peers-that-endorse-together"),
+    ],
+)
+def test_nodes_of_the_same_quorum_restart_in_one_lane(document, last_lane):
     orderers = ["a/orderer1", "a/orderer2", "a/orderer3"]
-    assert list_lanes(fabric(2, 2)) == [orderers, ["a/peer0", "a/peer1"], ["b/peer0", "b/peer1"]]
-    assert list_lanes(fabric(2, 1, 1)) == [orderers, ["a/peer0", "a/peer1"], ["b/peer0", "c/peer0"]]
+    assert list_lanes(document) == [orderers, ["a/peer0", "a/peer1"], last_lane]
 
 
-def test_down_nodes_are_first_and_leaders_last():
+def test_down_nodes_restart_first_and_leaders_last():
     leader, follower, down = list_ledger_nodes(network(FABRIC))[:3]
     assert sort_lane([leader, follower, down], {down}, {leader: 1, down: 2}) == [down, follower, leader]
