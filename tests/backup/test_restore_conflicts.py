@@ -1,4 +1,4 @@
-"""What counts as another organization or another ledger in a cluster that a backup is restored into."""
+"""A restore conflicts with an object in the cluster only if that object has a different private key or genesis."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from bevel_tui.records.objects import KubeObject
 IDENTITY = OrganizationIdentity(genesis=("net-genesis",), private={"node-keys": ("nodekey",)})
 
 
-def secret(name: str, **data: str | bytes) -> KubeObject:
+def make_secret(name: str, **data: str | bytes) -> KubeObject:
     encoded = {
         key: base64.b64encode(value.encode() if isinstance(value, str) else value).decode()
         for key, value in data.items()
@@ -30,54 +30,69 @@ def secret(name: str, **data: str | bytes) -> KubeObject:
     return KubeObject({"kind": "Secret", "metadata": {"name": name, "namespace": "org"}, "data": encoded})
 
 
-def config_map(name: str, value: str, namespace: str = "org", **meta: Any) -> KubeObject:
+def make_config_map(name: str, value: str, namespace: str = "org", **metadata: Any) -> KubeObject:
     return KubeObject(
-        {"kind": "ConfigMap", "metadata": {"name": name, "namespace": namespace, **meta}, "data": {"value": value}}
+        {"kind": "ConfigMap", "metadata": {"name": name, "namespace": namespace, **metadata}, "data": {"value": value}}
     )
 
 
-def certificate(key: ec.EllipticCurvePrivateKey, days: int) -> bytes:
+def make_certificate(key: ec.EllipticCurvePrivateKey, days: int) -> bytes:
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "node")])
-    begins = datetime(2027, 1, 1, tzinfo=UTC)
+    valid_from = datetime(2027, 1, 1, tzinfo=UTC)
     builder = x509.CertificateBuilder().subject_name(name).issuer_name(name).public_key(key.public_key())
-    builder = builder.serial_number(x509.random_serial_number()).not_valid_before(begins)
-    return builder.not_valid_after(begins + timedelta(days)).sign(key, SHA256()).public_bytes(Encoding.PEM)
+    builder = builder.serial_number(x509.random_serial_number()).not_valid_before(valid_from)
+    return builder.not_valid_after(valid_from + timedelta(days)).sign(key, SHA256()).public_bytes(Encoding.PEM)
 
 
 @pytest.mark.parametrize("name", ["node-keys", "user-of-mine"])
-def test_another_private_key_contradicts(name: str) -> None:
-    assert contradicts(secret(name, nodekey="old"), secret(name, nodekey="new"), IDENTITY)
+def test_different_private_key_is_a_conflict(name: str) -> None:
+    assert contradicts(make_secret(name, nodekey="old"), make_secret(name, nodekey="new"), IDENTITY)
 
 
-def test_another_genesis_contradicts_and_other_peers_do_not() -> None:
-    assert contradicts(config_map("net-genesis", "old"), config_map("net-genesis", "new"), IDENTITY)
-    assert not contradicts(config_map("peers", "1 node"), config_map("peers", "2 nodes"), IDENTITY)
+def test_different_genesis_is_a_conflict() -> None:
+    assert contradicts(make_config_map("net-genesis", "old"), make_config_map("net-genesis", "new"), IDENTITY)
 
 
-def test_newer_records_of_the_network_do_not_contradict() -> None:
-    old, new = (config_map("bevel-tui-net", text, "bevel-tui") for text in ("members: 1", "members: 2"))
+def test_different_peer_list_is_not_a_conflict() -> None:
+    assert not contradicts(make_config_map("peers", "1 node"), make_config_map("peers", "2 nodes"), IDENTITY)
+
+
+def test_newer_inventory_is_not_a_conflict() -> None:
+    old, new = (make_config_map("bevel-tui-net", text, "bevel-tui") for text in ("members: 1", "members: 2"))
     assert not contradicts(old, new, IDENTITY) and not contradicts(old, new, None)
 
 
-def test_renewed_certificate_does_not_contradict() -> None:
-    mine, another = (ec.generate_private_key(ec.SECP256R1()) for _ in range(2))
-    before, after, other = certificate(mine, 365), certificate(mine, 730), certificate(another, 730)
-    old = secret("any", both=before + b"key")
-    assert not contradicts(old, secret("any", both=after + b"key"), IDENTITY)
-    assert not contradicts(old, secret("any", both=after + b"key", **{"both.before-renewal": before}), None)
-    assert contradicts(old, secret("any", both=other + b"key"), IDENTITY)
+def test_renewed_certificate_is_not_a_conflict() -> None:
+    key = ec.generate_private_key(ec.SECP256R1())
+    saved = make_secret("any", pem=make_certificate(key, 365) + b"key")
+    present = make_secret("any", pem=make_certificate(key, 730) + b"key")
+    assert not contradicts(saved, present, IDENTITY)
+
+
+def test_old_certificate_kept_by_a_renewal_is_not_a_conflict() -> None:
+    key = ec.generate_private_key(ec.SECP256R1())
+    original, renewed = make_certificate(key, 365), make_certificate(key, 730)
+    saved = make_secret("any", pem=original + b"key")
+    present = make_secret("any", pem=renewed + b"key", **{"pem.before-renewal": original})
+    assert not contradicts(saved, present, None)
+
+
+def test_certificate_for_a_different_key_is_a_conflict() -> None:
+    key, other_key = (ec.generate_private_key(ec.SECP256R1()) for _ in range(2))
+    saved = make_secret("any", pem=make_certificate(key, 365) + b"key")
+    present = make_secret("any", pem=make_certificate(other_key, 730) + b"key")
+    assert contradicts(saved, present, IDENTITY)
 
 
 @pytest.mark.parametrize(
-    "meta",
+    "metadata",
     [
-        {"labels": {"istio.io/config": "true"}},
-        {"labels": {"trust.cert-manager.io/bundle": "roots"}},
-        {"ownerReferences": [{"kind": "Bundle", "name": "roots"}]},
+        pytest.param({"labels": {"istio.io/config": "true"}}, id="istio"),
+        pytest.param({"labels": {"trust.cert-manager.io/bundle": "roots"}}, id="trust-manager"),
+        pytest.param({"ownerReferences": [{"kind": "Bundle", "name": "roots"}]}, id="owner-reference"),
     ],
 )
-def test_objects_of_controllers_never_contradict(meta: dict[str, Any]) -> None:
-    present = config_map("istio-ca-root-cert", "new root", **meta)
-    assert is_controller_managed(present) and not contradicts(
-        config_map("istio-ca-root-cert", "old root"), present, None
-    )
+def test_object_managed_by_a_controller_is_not_a_conflict(metadata: dict[str, Any]) -> None:
+    present = make_config_map("istio-ca-root-cert", "new root", **metadata)
+    assert is_controller_managed(present)
+    assert not contradicts(make_config_map("istio-ca-root-cert", "old root"), present, None)

@@ -1,4 +1,6 @@
-"""What the explorer makes of blocks and heights."""
+"""How the ledger explorer turns blocks and node heights into rows."""
+
+import pytest
 
 from bevel_tui.explorer.explorer_rows import Activity, LedgerView, summarize_transaction
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
@@ -6,48 +8,54 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
 NOW = 1_000_000.0
 
 
-def height(number, organization="supplychain", channel="", **more):
-    return NodeHeight(node="node", organization=organization, cluster="east", channel=channel, height=number, **more)
+def make_height(number, organization="supplychain", channel="", **fields):
+    return NodeHeight(node="node", organization=organization, cluster="east", channel=channel, height=number, **fields)
 
 
-def block(number, organization="supplychain", *transactions, age=0.0):
+def make_block(number, organization="supplychain", *transactions, age=0.0):
     return LedgerBlock(number=number, time=NOW - age, organization=organization, transactions=transactions)
 
 
-def test_node_is_behind_only_in_its_own_channel():
+def test_node_height_is_compared_only_within_its_channel():
     view = LedgerView()
-    view.apply(height(5, channel="small"))
-    view.apply(height(90, "carrier", "large"))
-    view.apply(height(100, "store", "large"))
+    view.apply(make_height(5, channel="small"))
+    view.apply(make_height(90, "carrier", "large"))
+    view.apply(make_height(100, "store", "large"))
     assert [view.count_missing(entry) for entry in view.heights.values()] == [0, 10, 0]
 
 
-def test_organization_sees_its_blocks_and_transactions():
+def test_organization_filter_keeps_only_its_blocks_and_transactions():
     own, other = (LedgerTransaction(id=name, kind="call", organization=name) for name in ("carrier", "store"))
     view = LedgerView("carrier")
-    assert view.apply(height(7)) is None
-    assert view.apply(block(5, "carrier", other)).transactions == (other,)
-    assert view.apply(block(6, "supplychain", own, other)).transactions == (own,)
-    assert view.apply(block(7, "supplychain", other)) is None
+    assert view.apply(make_height(7)) is None
+    assert view.apply(make_block(5, "carrier", other)).transactions == (other,)
+    assert view.apply(make_block(6, "supplychain", own, other)).transactions == (own,)
+    assert view.apply(make_block(7, "supplychain", other)) is None
     assert "block 6" in view.describe_state(NOW)
 
 
-def test_activity_begins_with_the_oldest_known_block():
+@pytest.mark.parametrize(
+    ("minutes", "activity"),
+    [
+        pytest.param(30, [Activity(2, 2), Activity(), Activity(1, 1)], id="from-the-oldest-block"),
+        pytest.param(1, [Activity(1, 1)], id="last-minute-only"),
+    ],
+)
+def test_activity_counts_blocks_and_transactions_per_minute(minutes, activity):
     view = LedgerView()
     call = LedgerTransaction(id="", kind="call")
     for number, age in enumerate((130.0, 125.0, 10.0)):
-        view.apply(block(number, "supplychain", call, age=age))
-    assert view.measure_activity(NOW, 30) == [Activity(2, 2), Activity(), Activity(1, 1)]
-    assert view.measure_activity(NOW, 1) == [Activity(1, 1)]
+        view.apply(make_block(number, "supplychain", call, age=age))
+    assert view.measure_activity(NOW, minutes) == activity
 
 
-def test_empty_selection_tells_the_newest_block():
+def test_view_without_blocks_shows_the_latest_block_number():
     view = LedgerView("carrier")
-    view.apply(height(7))
+    view.apply(make_height(7))
     assert view.describe_state(NOW) == "no blocks to show yet; the latest is 7"
 
 
-def test_a_row_shows_the_result_and_the_known_arguments():
+def test_transaction_summary_shows_the_result_and_the_known_arguments():
     payment = {"kind": "pay(address,uint256)", "details": {"arguments": (f"0xAb{'0' * 34}12cd", "7")}}
     order = {"kind": "assets Create", "details": {"arguments": ("a1", "tea")}}
     transactions = [

@@ -1,4 +1,4 @@
-"""What an imported network gets because it is new, and that no change is silent."""
+"""An imported network.yaml gets the settings of a new network, and the import reports every change."""
 
 from __future__ import annotations
 
@@ -29,22 +29,28 @@ def import_fabric(folder: Path, **more: Any) -> Imported:
     return import_file(folder, "fabric", {"orderers": [{"name": "orderer1"}], "peers": [{"name": "peer0"}]}, **more)
 
 
-def list_paths(imported: Imported, kind: str) -> list[str]:
+def list_note_paths(imported: Imported, kind: str) -> list[str]:
     return [note.path for note in imported.notes if note.kind == kind]
 
 
-@pytest.mark.parametrize(("stated", "version"), [("2.2.2", read_current("fabric")), ("3.1.5", "3.1.5")])
-def test_an_old_version_becomes_the_current_one(tmp_path: Path, stated: str, version: str) -> None:
-    imported = import_fabric(tmp_path, version=stated)
+@pytest.mark.parametrize(
+    ("file_version", "version"),
+    [
+        pytest.param("2.2.2", read_current("fabric"), id="old-version"),
+        pytest.param("3.1.5", "3.1.5", id="newer-version"),
+    ],
+)
+def test_only_an_old_version_is_replaced_with_the_current_one(tmp_path: Path, file_version: str, version: str) -> None:
+    imported = import_fabric(tmp_path, version=file_version)
     (tmp_path / "preset.yaml").write_text(dump(imported.network))
     network = api.load(str(tmp_path / "preset.yaml"))
     refuse_new_network(network)
     assert (network.defaults, network.platform.model_dump()["version"]) == (2026, version)
-    assert ("network.version" in list_paths(imported, "changed")) == (stated != version)
-    assert "defaults: 2026" in list_paths(imported, "changed")
+    assert ("network.version" in list_note_paths(imported, "changed")) == (file_version != version)
+    assert "defaults: 2026" in list_note_paths(imported, "changed")
 
 
-def test_the_note_names_the_version_in_the_file(tmp_path: Path) -> None:
+def test_note_about_a_replaced_version_names_the_version_from_the_file(tmp_path: Path) -> None:
     services = {"validators": [{"name": f"validator{number}"} for number in range(4)]}
     imported = import_file(tmp_path, "besu", services, version="22.10.2", config={"consensus": "qbft"})
     (message,) = [note.message for note in imported.notes if (note.kind, note.path) == ("changed", "network.version")]
@@ -52,19 +58,25 @@ def test_the_note_names_the_version_in_the_file(tmp_path: Path) -> None:
     assert "23.10.2" not in message
 
 
-def test_labels_and_a_private_registry_are_carried_over(tmp_path: Path) -> None:
+def test_deployment_labels_are_imported_and_service_labels_are_reported(tmp_path: Path) -> None:
     env = {"proxy": "none", "labels": {"deployment": {"team": "ledger"}, "service": {"a": "b"}, "pvc": {}}}
-    imported = import_fabric(tmp_path, env=env, docker={"url": "https://registry.example.test/bevel/"})
-    assert (imported.network.pods.labels, imported.network.pods.mirror) == (
-        {"team": "ledger"},
-        "registry.example.test/bevel",
-    )
-    assert "service" in list_paths(imported, "changed") and "pvc" not in list_paths(imported, "changed")
-    assert list_paths(imported, "fill-in") == ["network.docker.url"]
+    imported = import_fabric(tmp_path, env=env)
+    assert imported.network.pods.labels == {"team": "ledger"}
+    assert "service" in list_note_paths(imported, "changed")
+    assert "pvc" not in list_note_paths(imported, "changed")
+
+
+def test_private_registry_is_imported_as_a_mirror(tmp_path: Path) -> None:
+    imported = import_fabric(tmp_path, docker={"url": "https://registry.example.test/bevel/"})
+    assert imported.network.pods.mirror == "registry.example.test/bevel"
+    assert list_note_paths(imported, "fill-in") == ["network.docker.url"]
+
+
+def test_upstream_registry_is_not_imported_as_a_mirror(tmp_path: Path) -> None:
     assert import_fabric(tmp_path, docker={"url": "ghcr.io/hyperledger"}).network.pods.mirror is None
 
 
-def test_a_long_channel_name_hides_no_other_obstacle(tmp_path: Path) -> None:
+def test_long_channel_name_does_not_hide_other_errors(tmp_path: Path) -> None:
     channels = [
         {"channel_name": "much-too-long-name-" * 2 + "for-a-label", "participants": [{"name": "joint-venture"}]}
     ]
@@ -73,11 +85,20 @@ def test_a_long_channel_name_hides_no_other_obstacle(tmp_path: Path) -> None:
     assert {line.partition("[")[0] for line in refusal.value.details} == {"network.channels", "network.organizations"}
 
 
-@pytest.mark.parametrize(("unit", "changed"), [("Notary", ["serviceName"]), ("Desk", ["serviceName", "subject"])])
-def test_another_name_of_a_notary_is_told(tmp_path: Path, unit: str, changed: list[str]) -> None:
+@pytest.mark.parametrize(
+    ("unit", "changed"),
+    [
+        pytest.param("Notary", ["serviceName"], id="same-subject"),
+        pytest.param("Desk", ["serviceName", "subject"], id="other-subject"),
+    ],
+)
+def test_changed_notary_name_is_reported(tmp_path: Path, unit: str, changed: list[str]) -> None:
     notary = {"name": "notary", "subject": f"O=Bank,OU={unit},L=Rome,C=IT", "serviceName": "O=Seal,L=Rome,C=IT"}
     imported = import_file(tmp_path, "corda", {"notaries": [notary]})
-    assert sorted(path.rpartition(".")[2] for path in list_paths(imported, "changed") if "notaries" in path) == changed
+    assert (
+        sorted(path.rpartition(".")[2] for path in list_note_paths(imported, "changed") if "notaries" in path)
+        == changed
+    )
 
 
 def test_an_empty_monitoring_section_causes_a_warning() -> None:
@@ -88,7 +109,7 @@ def test_an_empty_monitoring_section_causes_a_warning() -> None:
     assert "monitoring-empty" not in {problem.code for problem in validate_data(preset)[1]}
 
 
-def test_a_setting_of_another_platform_gets_no_guess() -> None:
+def test_key_of_another_platform_names_that_platform_instead_of_a_similar_key() -> None:
     preset = document(
         {"type": "quorum", "accounts": []}, "none", [{"name": "one", "cluster": "east"}], clusters=CLUSTERS[:1]
     )
@@ -97,8 +118,8 @@ def test_a_setting_of_another_platform_gets_no_guess() -> None:
 
 
 @pytest.mark.parametrize(("value", "kind"), [("true", "changed"), ("false", "left-out")])
-def test_tls_of_a_chaincode_server_is_a_named_difference(tmp_path: Path, value: str, kind: str) -> None:
+def test_tls_setting_of_an_external_chaincode_is_reported(tmp_path: Path, value: str, kind: str) -> None:
     chaincode = {"name": "orders", "external_chaincode": True, "image": "example.test/orders:1", "tls": value}
     services = {"orderers": [{"name": "orderer1"}], "peers": [{"name": "peer0", "chaincodes": [chaincode]}]}
     channels = [{"channel_name": "trade", "participants": [{"name": "hub"}]}]
-    assert "tls" in list_paths(import_file(tmp_path, "fabric", services, channels=channels), kind)
+    assert "tls" in list_note_paths(import_file(tmp_path, "fabric", services, channels=channels), kind)
