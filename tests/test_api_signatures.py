@@ -4,7 +4,7 @@ import subprocess
 import sys
 
 
-def test_a_secret_reference_shows_its_arguments():
+def test_secret_ref_signature_lists_its_arguments():
     program = "import inspect; from bevel_tui import api; print(*inspect.signature(api.SecretRef).parameters)"
-    done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
-    assert done.stdout.split() == ["env", "file"]
+    process = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
+    assert process.stdout.split() == ["env", "file"]

@@ -11,7 +11,7 @@ from tests import preloaded
 
 pytestmark = pytest.mark.sandbox
 
-CHECKS_FROM_HERE = ("dns-address", "tcp-connect", "protocol", "ledger-transaction")
+CHECKS_FROM_THIS_MACHINE = ("dns-address", "tcp-connect", "protocol", "ledger-transaction")
 
 
 @pytest.mark.parametrize("preset", ["besu-two-clusters", "fabric-two-clusters"])
@@ -25,5 +25,5 @@ def test_deployed_network_is_reachable_and_accepts_a_transaction(preset: str) ->
     assert [event["outcome"] for event in events if event["type"] == "run-finished"] == ["ok"]
     results = [event["result"] for event in events if event["type"] == "check-done"]
     passed = {(result["id"], result["vantage"]) for result in results if result["status"] == "ok"}
-    assert passed >= {(check, "here") for check in CHECKS_FROM_HERE}
+    assert passed >= {(check, "here") for check in CHECKS_FROM_THIS_MACHINE}
     assert passed >= {("cluster-path", "east"), ("cluster-path", "west")}

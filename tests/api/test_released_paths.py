@@ -1,4 +1,4 @@
-"""The import paths that released versions offered still work, wherever the code has moved."""
+"""Import paths from earlier releases still work after the code has moved."""
 
 from importlib import import_module
 from importlib.util import find_spec

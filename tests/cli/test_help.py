@@ -1,5 +1,4 @@
-"""What `--help` shows of every command: it fits a terminal of 80 columns, is grouped, and its examples are ones that the
-command line takes."""
+"""The `--help` of every command fits in 80 columns, lists all options and has valid examples."""
 
 from __future__ import annotations
 
@@ -17,26 +16,37 @@ from bevel_tui.cli.common.help_format import GROUPS
 from tests.cli.command_tree import COMMANDS
 from tests.docs.argument_parsing import taken
 
-#: commands that need no example: nothing is to be chosen
-PLAIN = ("bevel-tui completion", "bevel-tui paths")
+#: commands that are too simple to need an example
+WITHOUT_EXAMPLES = ("bevel-tui completion", "bevel-tui paths")
 
 
-def shown(path: str) -> list[str]:
-    ctx = click.Context(COMMANDS[path], info_name=path, terminal_width=80, max_content_width=80)
-    return COMMANDS[path].get_help(ctx).splitlines()
+def render_help(path: str) -> list[str]:
+    context = click.Context(COMMANDS[path], info_name=path, terminal_width=80, max_content_width=80)
+    return COMMANDS[path].get_help(context).splitlines()
+
+
+def list_examples(path: str) -> list[str]:
+    return [line.strip() for line in render_help(path) if line.strip().startswith("bevel-tui")]
 
 
 @pytest.mark.parametrize("path", COMMANDS)
-def test_help_fits_a_terminal_and_its_examples_are_taken(path: str) -> None:
-    lines = shown(path)
-    assert not [line for line in lines if len(line) > 80 and not line.startswith("  -")]
-    examples = [line.strip() for line in lines if line.strip().startswith("bevel-tui")]
-    for line in examples:
-        called, *arguments = shlex.split(line.split("  ")[0].split(" > ")[0])  # without what is said of it
-        while arguments and f"{called} {arguments[0]}" in COMMANDS:
-            called += f" {arguments.pop(0)}"
-        taken(COMMANDS[called], click.Context(cli), arguments)
-    assert examples or path in PLAIN or path.count(" ") > 1
+def test_help_fits_in_80_columns(path: str) -> None:
+    assert not [line for line in render_help(path) if len(line) > 80 and not line.startswith("  -")]
+
+
+@pytest.mark.parametrize("path", COMMANDS)
+def test_examples_in_help_are_valid_command_lines(path: str) -> None:
+    for example in list_examples(path):
+        command_line = example.split("  ")[0].split(" > ")[0]  # drop the explanation and any redirection
+        command, *arguments = shlex.split(command_line)
+        while arguments and f"{command} {arguments[0]}" in COMMANDS:
+            command += f" {arguments.pop(0)}"
+        taken(COMMANDS[command], click.Context(cli), arguments)
+
+
+@pytest.mark.parametrize("path", [path for path in COMMANDS if path.count(" ") <= 1 and path not in WITHOUT_EXAMPLES])
+def test_top_level_command_has_an_example(path: str) -> None:
+    assert list_examples(path)
 
 
 def test_help_all_groups_every_command_and_option() -> None:
@@ -48,22 +58,27 @@ def test_help_all_groups_every_command_and_option() -> None:
 
 
 def test_help_shows_only_the_everyday_commands() -> None:
-    lines = shown("bevel-tui")
+    lines = render_help("bevel-tui")
     listed = {line.split()[0] for line in lines if line.startswith("  ") and line.split()}
     assert len([name for name in listed if f"bevel-tui {name}" in COMMANDS]) == 18 and len(lines) <= 42
     assert {"dns", "connect", "sandbox"} <= listed  # other commands and the tutorial refer to them
 
 
 def list_first_options(path: str) -> list[str]:
-    lines = shown(path)
+    lines = render_help(path)
     section = takewhile(bool, lines[lines.index("Options:") + 1 :])
     return [re.findall(r"--[a-z-]+", line)[0] for line in section if line.startswith("  -")]
 
 
-def test_help_starts_with_the_options_that_most_people_need() -> None:
-    assert list_first_options("bevel-tui status") == ["--preset", "--output"]
-    deployment = ["--preset", "--sandbox", "--local", "--timeout", "--yes", "--output"]
-    assert list_first_options("bevel-tui deploy") == deployment
+@pytest.mark.parametrize(
+    ("command", "options"),
+    [
+        pytest.param("status", ["--preset", "--output"], id="status"),
+        pytest.param("deploy", ["--preset", "--sandbox", "--local", "--timeout", "--yes", "--output"], id="deploy"),
+    ],
+)
+def test_help_lists_the_most_common_options_first(command: str, options: list[str]) -> None:
+    assert list_first_options(f"bevel-tui {command}") == options
 
 
 @pytest.mark.parametrize("path", [path for path in COMMANDS if path != "bevel-tui"])
@@ -71,5 +86,5 @@ def test_help_lists_every_option_once(path: str) -> None:
     context = click.Context(COMMANDS[path])
     records = filter(None, (parameter.get_help_record(context) for parameter in COMMANDS[path].get_params(context)))
     expected = [heading for heading, _ in records if heading.startswith("-") and "--help" not in heading]
-    listed = Counter(line.strip().split("  ")[0] for line in shown(path) if line.startswith("  -"))
+    listed = Counter(line.strip().split("  ")[0] for line in render_help(path) if line.startswith("  -"))
     assert [heading for heading in expected if listed[heading] != 1] == []

@@ -1,10 +1,11 @@
-"""`bevel-tui status` on saved snapshots: states, numbers, exit codes."""
+"""The output and exit code of `bevel-tui status` for saved snapshots."""
 
 from __future__ import annotations
 
 import json
 from pathlib import Path
 
+import pytest
 from click.testing import CliRunner, Result
 
 from bevel_tui import api
@@ -14,64 +15,74 @@ from bevel_tui.records.snapshot import Snapshot
 from tests.ui.dashboard import recorded
 
 
-def status(*words: str) -> Result:
-    return CliRunner().invoke(cli, ["status", *words], prog_name="bevel-tui")
+def run_status(*arguments: str) -> Result:
+    return CliRunner().invoke(cli, ["status", *arguments], prog_name="bevel-tui")
 
 
-def saved(snapshot: Snapshot, folder: Path) -> str:
+def save_snapshot(snapshot: Snapshot, folder: Path) -> str:
     path = folder / "snapshot.json"
     api.save_snapshot(snapshot, path)
     return str(path)
 
 
-def test_status_shows_every_organization_with_its_numbers(tmp_path: Path) -> None:
-    done = status("--snapshot", saved(recorded.healthy(), tmp_path))
-    assert done.exit_code == 0, done.output
-    assert "Network besu-two-clusters (besu)" in done.output
-    rows = {line.split()[0]: line for line in done.output.splitlines() if line.startswith("  ")}
+def test_healthy_status_has_a_row_for_each_organization(tmp_path: Path) -> None:
+    result = run_status("--snapshot", save_snapshot(recorded.healthy(), tmp_path))
+    assert result.exit_code == 0, result.output
+    assert "Network besu-two-clusters (besu)" in result.output
+    rows = {line.split()[0]: line for line in result.output.splitlines() if line.startswith("  ")}
     assert list(rows) == ["ORGANIZATION", "supplychain", "carrier"]
     assert rows["ORGANIZATION"].split() == ["ORGANIZATION", "CLUSTER", "STATE", "PODS", "BLOCK", "GATEWAY"]
     assert rows["supplychain"].split()[5] == "120"
     assert "✓ ok" in rows["carrier"]
-    assert done.output.splitlines()[0].endswith("Healthy. No problems found.")
+    assert result.output.splitlines()[0].endswith("Healthy. No problems found.")
 
 
 def test_wide_status_adds_gateways_releases_and_clusters(tmp_path: Path) -> None:
-    path = saved(recorded.healthy(), tmp_path)
-    short = status("--snapshot", path).output
-    wide = status("--snapshot", path, "-o", "wide").output
-    for words in ("(gateway)", "RELEASES", "CONNECTIONS", "Cluster east", "Kubernetes v"):
-        assert (words in short, words in wide) == (False, True), words
-    assert sum(len(line) // 80 + 1 for line in short.splitlines()) < 24
+    path = save_snapshot(recorded.healthy(), tmp_path)
+    short = run_status("--snapshot", path).output
+    wide = run_status("--snapshot", path, "-o", "wide").output
+    for text in ("(gateway)", "RELEASES", "CONNECTIONS", "Cluster east", "Kubernetes v"):
+        assert (text in short, text in wide) == (False, True), text
 
 
-def test_status_counts_problems_and_ends_with_seven(tmp_path: Path) -> None:
-    path = saved(recorded.image_gone(), tmp_path)
-    done = status("--snapshot", path)
-    assert done.exit_code == 7
-    assert "The image hyperledger/besu:23.10.99 cannot be pulled because the registry does not have it." in done.output
-    assert "bevel-tui diagnose" in done.output
-    document = json.loads(status("--snapshot", path, "-o", "json").output)
+def test_default_status_fits_in_an_80_by_24_terminal(tmp_path: Path) -> None:
+    output = run_status("--snapshot", save_snapshot(recorded.healthy(), tmp_path)).output
+    assert sum(len(line) // 80 + 1 for line in output.splitlines()) < 24
+
+
+def test_status_shows_a_problem_and_exits_with_code_7(tmp_path: Path) -> None:
+    path = save_snapshot(recorded.image_gone(), tmp_path)
+    result = run_status("--snapshot", path)
+    assert result.exit_code == 7
+    assert (
+        "The image hyperledger/besu:23.10.99 cannot be pulled because the registry does not have it." in result.output
+    )
+    assert "bevel-tui diagnose" in result.output
+
+
+def test_json_status_has_the_problem_count_and_the_states(tmp_path: Path) -> None:
+    path = save_snapshot(recorded.image_gone(), tmp_path)
+    document = json.loads(run_status("--snapshot", path, "-o", "json").output)
     assert document["problems"] == 1
     assert document["network_states"] == {"besu-two-clusters": "degraded"}
     assert [cluster["state"] for cluster in document["clusters"]] == ["failed", "ok"]
 
 
-def test_an_unreachable_cluster_is_not_ok(tmp_path: Path) -> None:
-    done = status("--snapshot", saved(recorded.cluster_dead(), tmp_path))
-    assert done.exit_code == 7
-    assert "connection refused" in done.output
+def test_status_reports_an_unreachable_cluster_and_exits_with_code_7(tmp_path: Path) -> None:
+    result = run_status("--snapshot", save_snapshot(recorded.cluster_dead(), tmp_path))
+    assert result.exit_code == 7
+    assert "connection refused" in result.output
 
 
-def test_no_problem_never_stands_beside_an_unknown_ledger(tmp_path: Path) -> None:
-    path = saved(recorded.unasked(), tmp_path)
-    for command in ("status", "diagnose"):
-        done = CliRunner().invoke(cli, [command, "--snapshot", path])
-        assert "Unknown" in done.output and "No problem" not in done.output
+@pytest.mark.parametrize("command", ["status", "diagnose"])
+def test_unknown_ledger_is_not_reported_as_free_of_problems(tmp_path: Path, command: str) -> None:
+    path = save_snapshot(recorded.unasked(), tmp_path)
+    result = CliRunner().invoke(cli, [command, "--snapshot", path])
+    assert "Unknown" in result.output and "No problem" not in result.output
 
 
-def test_status_of_an_unfinished_network_ends_with_resume(tmp_path: Path, monkeypatch) -> None:
+def test_status_of_an_unfinished_network_ends_with_the_command_to_resume(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setattr(TextStream, "preset_option", "")  # an earlier command of this process may have set it
-    done = status("--snapshot", saved(recorded.unfinished(), tmp_path))
-    assert "Unfinished" in done.output.splitlines()[0]
-    assert done.output.splitlines()[-1].endswith("bevel-tui deploy besu-two-clusters")
+    result = run_status("--snapshot", save_snapshot(recorded.unfinished(), tmp_path))
+    assert "Unfinished" in result.output.splitlines()[0]
+    assert result.output.splitlines()[-1].endswith("bevel-tui deploy besu-two-clusters")

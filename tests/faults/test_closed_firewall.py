@@ -47,8 +47,12 @@ def test_failed_check_is_repeated_until_the_path_works(tmp_path, monkeypatch):
             runs = [await user.deploy()]
             failed_inventory = await read_inventory(user)
             assert set(failed_inventory.annotations) == {FAILED_CHECKS}
+
+            # The failure is stored in the cluster, so a run without the local journals repeats the check too.
             monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "another-machine"))
             runs.append(await user.deploy())
+
+            # Open the firewall. The third run passes, so the fourth no longer needs to check from inside the clusters.
             await set_pod_faults(user, "east", paths="")
             runs.append(await user.deploy())
             inventory = await read_inventory(user)

@@ -1,4 +1,4 @@
-"""docs/reference/exit-codes.md says what the code does."""
+"""The tables in docs/reference/exit-codes.md match the exit codes and error codes in the source."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The summary of a run."""
+"""The headline of the summary that is printed after a run."""
 
 from __future__ import annotations
 
@@ -15,11 +15,13 @@ from bevel_tui.views.state import RunView
 @pytest.mark.parametrize(
     ("kept_by", "headline"),
     [
-        (None, "Network n (besu) was removed (took 1.0 s)."),
-        ("Flux", "Network n (besu) is still partly running: other tools manage 1 release."),
+        pytest.param(None, "Network n (besu) was removed (took 1.0 s).", id="all-removed"),
+        pytest.param(
+            "Flux", "Network n (besu) is still partly running: other tools manage 1 release.", id="release-kept-by-flux"
+        ),
     ],
 )
-def test_a_network_that_runs_on_is_not_called_removed(kept_by: str | None, headline: str) -> None:
+def test_destroy_reports_removal_only_if_no_release_is_left(kept_by: str | None, headline: str) -> None:
     view = RunView()
     step = PlannedStep(id="east/a/b", kind="release", cluster="east", release="b")
     common = {"run": "r", "seq": 1, "time": 1.0}
@@ -42,14 +44,17 @@ def test_a_network_that_runs_on_is_not_called_removed(kept_by: str | None, headl
 @pytest.mark.parametrize(
     ("was_deployed", "headline"),
     [
-        (
+        pytest.param(
             True,
             "Network n (besu) was not fully updated, but it is still deployed: the time limit was reached after 1.0 s.",
+            id="update",
         ),
-        (False, "Network n (besu) is not deployed: the time limit was reached after 1.0 s."),
+        pytest.param(
+            False, "Network n (besu) is not deployed: the time limit was reached after 1.0 s.", id="first-deployment"
+        ),
     ],
 )
-def test_running_network_is_never_called_not_deployed(was_deployed: bool, headline: str) -> None:
+def test_timed_out_run_reports_whether_the_network_is_still_deployed(was_deployed: bool, headline: str) -> None:
     view = RunView()
     common = {"run": "r", "seq": 1, "time": 1.0}
     view.apply(
@@ -63,7 +68,7 @@ def test_running_network_is_never_called_not_deployed(was_deployed: bool, headli
     assert headline in stream.getvalue()
 
 
-def test_run_interrupted_before_its_first_step_changed_nothing() -> None:
+def test_run_interrupted_before_its_first_step_reports_no_change() -> None:
     view = RunView()
     common = {"run": "r", "seq": 1, "time": 1.0}
     view.apply(RunStarted(**common, command="deploy", network="n", platform="besu", plan="p", clusters=(), steps=()))
