@@ -18,7 +18,13 @@ from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
 from bevel_tui.diagnosis.object_fields import age
-from bevel_tui.diagnosis.refused_deployments import RESTORE_COMMAND, build_unblocking_command, list_deploy_refusals
+from bevel_tui.diagnosis.refused_deployments import (
+    BLOCKED,
+    LOST_KEY,
+    RESTORE_COMMAND,
+    build_unblocking_command,
+    list_deploy_refusals,
+)
 from bevel_tui.diagnosis.relations.network_presence import (
     find_deployed,
     has_claims,
@@ -205,7 +211,7 @@ def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckRes
     """Report a refused deployment as HELM-MISSING on the first release that it blocks, or else as LEDGER-BLOCKED."""
     cluster = snapshot.cluster(refusal.cluster)
     organization = refusal.facts.get("organization")
-    code = "LEDGER-BLOCKED"
+    code = BLOCKED
     kind = "Organization"
     name = organization or network.name
     for step in network.steps:
@@ -438,6 +444,4 @@ def _report_deleted_result(
         )
         command = RESTORE_COMMAND
     cause = f"{title} in organization {step.organization} was deleted. It belongs to release {step.release}."
-    return creator.report(
-        "JOB-RESULT-GONE", cause, remedy, command=command, evidence=(f"{title} is missing",), facts=facts
-    )
+    return creator.report(LOST_KEY, cause, remedy, command=command, evidence=(f"{title} is missing",), facts=facts)
