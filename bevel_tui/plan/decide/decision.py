@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
 from bevel_tui.charts.located_chart import LocatedChart
@@ -87,6 +87,10 @@ class LostResults:
     """Job results that were lost together with a volume. `jobs` lists the Jobs to rerun, by step ID."""
 
     jobs: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+
+    def mark_unready(self, step_id: str, decision: Decision) -> Decision:
+        """Return a step's decision, marked as not ready if its Jobs must run again although its release looks intact."""
+        return replace(decision, ready=False) if step_id in self.jobs else decision
 
 
 @dataclass(frozen=True, slots=True)

@@ -46,13 +46,11 @@ from bevel_tui.records.steps import ReleaseStep
 
 def plan_returns(proposal: Proposal) -> Proposal:
     """Record in the proposal what must happen before nodes can start without their previous data."""
-    decisions = dict(proposal.decisions)
     starts = second_ledger.find_voter_starts(proposal)
     backup_time = _find_rewind_time(proposal, starts.verdicts)
     undone_jobs = _find_undone_jobs(proposal, backup_time) if backup_time else {}
-    lost = LostResults({**undone_jobs, **find_lost_results(proposal, decisions).jobs})
-    for step_id in lost.jobs:  # these steps must run
-        decisions[step_id] = replace(decisions[step_id], ready=False)
+    lost = LostResults({**undone_jobs, **find_lost_results(proposal, proposal.decisions).jobs})
+    decisions = {step_id: lost.mark_unready(step_id, decision) for step_id, decision in proposal.decisions.items()}
     returning_ids = {voter.node.id for verdict in starts.verdicts for voter in verdict.returning}
     waits: defaultdict[str, tuple[LedgerWait, ...]] = defaultdict(tuple)
     for verdict in starts.verdicts:

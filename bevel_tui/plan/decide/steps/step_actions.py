@@ -61,8 +61,8 @@ def add_decisions(proposal: Proposal, only: str | None = None) -> Proposal:
     for step in steps:
         if _has_accepted_loss(proposal, step) and decisions[step.id].action == "none":
             decisions[step.id] = replace(decisions[step.id], ready=True)  # waiting cannot bring the Secret back
-        if step.id in proposal.returning.lost.jobs:  # the release looks intact, but its Jobs must still run again
-            decisions[step.id] = replace(decisions[step.id], ready=False)
+        if step.id in decisions:
+            decisions[step.id] = proposal.returning.lost.mark_unready(step.id, decisions[step.id])
         if step.organization in proposal.command.left_alone and step.kind != "handoff" and step.id in decisions:
             if decisions[step.id].changes:
                 skipped.add(step.id)
