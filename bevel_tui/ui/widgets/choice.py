@@ -254,16 +254,17 @@ class ListedChoice(Choice):
         self.refresh_bindings()
 
     def action_select(self) -> None:
+        """Select the value under the cursor."""
         self._choose_value(self.cursor)
 
     def action_step(self, by: int) -> None:
-        """Select the value under the cursor, ignoring the direction."""
-        self._choose_value(self.cursor)
+        """Treat the keys that step through a one-line selector like Select, ignoring the direction."""
+        self.action_select()
 
     def action_open(self) -> None:
         """Select the value under the cursor, or accept it if it is already selected."""
         if self.cursor != self.value:
-            self._choose_value(self.cursor)
+            self.action_select()
         else:
             self.post_message(self.Accepted(self))
 
