@@ -15,7 +15,7 @@ from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from functools import partial, wraps
 from time import monotonic
-from typing import Any, Concatenate, ParamSpec, TypeVar, cast
+from typing import Any, Concatenate, ParamSpec, Protocol, TypeVar, cast
 from weakref import WeakSet
 
 from textual.app import App
@@ -36,6 +36,13 @@ _SLOW_SECONDS = 3
 _ANNOUNCED: WeakSet[Worker[Any]] = WeakSet()
 
 
+class QuitGuard(Protocol):
+    """An object whose work goes on whichever screen is open."""
+
+    def list_quit_warnings(self) -> list[str]:
+        """Return a sentence for each thing that quitting would interrupt right now."""
+
+
 class Activities:
     """The work in progress in one application."""
 
@@ -45,13 +52,17 @@ class Activities:
         self._running: list[tuple[str, float]] = []
         self._timer: asyncio.TimerHandle | None = None
         self._frame = 0
-        #: What quitting would interrupt, whichever screen is open
-        self.quit_warnings: list[str] = []
+        self.quit_guards: WeakSet[QuitGuard] = WeakSet()
 
     @property
     def labels(self) -> list[str]:
         """The labels of the work in progress, oldest first."""
         return [label for label, _ in self._running]
+
+    @property
+    def quit_warnings(self) -> list[str]:
+        """What quitting would interrupt, whichever screen is open."""
+        return [warning for guard in self.quit_guards for warning in guard.list_quit_warnings()]
 
     @contextmanager
     def show(self, label: str) -> Iterator[None]:
@@ -96,15 +107,9 @@ def show_activity(app: App[Any], label: str) -> Iterator[None]:
         yield
 
 
-@contextmanager
-def warn_before_quitting(app: App[Any], warning: str) -> Iterator[None]:
-    """Make quitting ask for confirmation while the `with` block runs. `app` must be a `BevelApp`."""
-    warnings = cast("Any", app).activities.quit_warnings
-    warnings.append(warning)
-    try:
-        yield
-    finally:
-        warnings.remove(warning)
+def add_quit_guard(app: App[Any], guard: QuitGuard) -> None:
+    """Make quitting ask for confirmation whenever `guard` has a warning. `app` must be a `BevelApp`."""
+    cast("Any", app).activities.quit_guards.add(guard)
 
 
 def start_activity(

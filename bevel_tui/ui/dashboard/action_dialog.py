@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
-from contextlib import nullcontext
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
@@ -17,7 +16,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.text.display import text_width
 from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.ui.activity import start_activity, warn_before_quitting
+from bevel_tui.ui.activity import add_quit_guard, start_activity
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
 from bevel_tui.ui.deployment.session import get_host
 from bevel_tui.ui.widgets.dialog import (
@@ -41,7 +40,6 @@ _MANAGED_VERBS = frozenset({"renew", "restore", "close"})
 #: The width of a dialog's text, leaving room for a scroll bar
 _TEXT_WIDTH = 68
 
-_QUIT_WARNING = "A repair is still running. Quitting may leave it unfinished."
 _NO_ACTIVE_RUN = """\
 No run is active in this terminal.
 To extend the time limit of a run in another terminal, press x there.
@@ -120,13 +118,12 @@ async def _run_actions(
     app: App[int], source: SnapshotSource, actions: Sequence[Action], subjects: Sequence[Subject]
 ) -> None:
     repair = source.describe_repair(actions, subjects)
+    add_quit_guard(app, source)
     for action in actions:
-        is_repair = action.kind != "rerun-checks"
-        with warn_before_quitting(app, _QUIT_WARNING) if is_repair else nullcontext():
-            result = await source.act(action)
+        result = await source.act(action)
         if not result.ok or len(actions) == 1:
             app.notify(clean(result.message), severity="information" if result.ok else "error")
-        if is_repair:
+        if action.kind != "rerun-checks":
             source.follow_repair(repair, "" if result.ok else result.message)
         if not result.ok:
             return

@@ -68,6 +68,7 @@ Tab = Literal["yaml", "events", "logs"]
 _SUCCESS_LIFETIME = 60.0
 #: Seconds to follow a repair that has not worked. After that, a recovery probably has another reason.
 _REPAIR_LIFETIME = 600.0
+_QUIT_WARNING = "A repair is still running. Quitting may leave it unfinished."
 #: Redeploys the named network on a separate screen
 Retry = Callable[[str], None]
 
@@ -240,6 +241,10 @@ class SnapshotSource:
     def is_repair_running(self) -> bool:
         """Whether this dashboard, or anybody's run, is changing a network that has an incident."""
         return bool(self._running_repairs) or any(one.onset and one.is_changing for one in self.situations.values())
+
+    def list_quit_warnings(self) -> list[str]:
+        """Return a warning while this dashboard applies a repair."""
+        return [_QUIT_WARNING] if self._running_repairs else []
 
     def list_resumed_chains(self) -> set[tuple[str, int]]:
         """Return the network and last block of each chain that counts as stopped, although the pulse has a newer block."""
