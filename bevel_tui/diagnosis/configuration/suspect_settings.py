@@ -21,9 +21,6 @@ from bevel_tui.records.ledger_configuration import (
 )
 from bevel_tui.records.snapshot import Snapshot
 
-#: by how many seconds a failure may seem to precede its cause, because different clocks have measured the two times
-_CLOCK_TOLERANCE = 30.0
-
 
 @dataclass(frozen=True, slots=True)
 class SuspectSettings:
@@ -52,10 +49,6 @@ class SuspectSettings:
         effects = [(stage, setting.organization) for setting in self.settings for stage in setting.stages]
         effects += [(blocking.stage, blocking.organization) for blocking in self.blocking]
         return any(stage in stages and _can_match(organization, affected) for stage, affected in effects)
-
-    def is_later_than(self, time: float) -> bool:
-        """Return whether the change is known to have been made after `time`."""
-        return self.change is not None and (self.change.time or 0.0) > time + _CLOCK_TOLERANCE
 
 
 def _can_match(first: str, second: str) -> bool:

@@ -47,16 +47,14 @@ def list_configuration_suspects(
     channel: str = "",
     contract: str = "",
     organization: str = "",
-    began: float | None = None,
 ) -> list[str]:
     """Return the IDs of the findings that can explain a failure at one of `stages`, most likely first.
 
-    Omit what is unknown about the failure. `began` is a time at which it already existed, which rules out later changes.
+    Omit what is unknown about the failure.
     """
     ids = []
     for suspect in list_suspect_settings(snapshot, network.name):
-        is_too_late = began is not None and suspect.is_later_than(began) and not suspect.blocking
-        if suspect.can_explain(stages, channel, contract, organization) and not is_too_late:
+        if suspect.can_explain(stages, channel, contract, organization):
             ids.append(_report_suspect(snapshot, network, suspect).id)
     return ids
 

@@ -217,13 +217,12 @@ def test_an_admission_is_listed_but_is_no_suspect():
     ]
 
 
-def test_a_change_only_explains_later_failures_at_its_stage():
+def test_a_change_only_explains_failures_at_its_stage_and_channel():
     smaller = edit(DEPLOYED, "Orderer/BatchSize", VALUES, encode((1, 500), (2, 1 << 20), (3, 1 << 20)))
     snapshot = take_snapshot(evaluate(DEPLOYED, smaller))
     (finding,) = report_ledger_settings(snapshot)
     assert (finding.code, finding.advice.command) == ("LEDGER-CHANGED", None)
-    assert list_configuration_suspects(snapshot, FACTS, {"submit"}, channel="orders", began=900) == [finding.id]
-    assert list_configuration_suspects(snapshot, FACTS, {"submit"}, began=600) == []
+    assert list_configuration_suspects(snapshot, FACTS, {"submit"}, channel="orders") == [finding.id]
     assert list_configuration_suspects(snapshot, FACTS, {"submit"}, channel="audit") == []
     assert list_configuration_suspects(snapshot, FACTS, {"endorse"}) == []
 
