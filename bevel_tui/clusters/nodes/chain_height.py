@@ -17,8 +17,8 @@ from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.tasks import gather_all
 
-#: allowed clock skew between this machine and a node, in seconds
-_CLOCK_TOLERANCE = 30
+#: how many seconds older a block may appear than it is, because the clocks of this machine and the node differ
+BLOCK_AGE_TOLERANCE = 30.0
 
 
 async def read_chain_height(
@@ -52,4 +52,4 @@ async def read_chain_height(
 
 
 def _is_recent(figures: LedgerMetrics, metrics: NodeMetrics) -> bool:
-    return figures.block_age is not None and figures.block_age <= metrics.longest_pause + _CLOCK_TOLERANCE
+    return figures.block_age is not None and figures.block_age <= metrics.longest_pause + BLOCK_AGE_TOLERANCE

@@ -11,6 +11,7 @@ import asyncio
 import math
 from dataclasses import replace
 
+from bevel_tui.clusters.nodes.chain_height import BLOCK_AGE_TOLERANCE
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -24,8 +25,6 @@ from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.enumerations import join_names
 
 _POLL_SECONDS = 2.0
-#: how old a block that has just arrived may appear, in seconds, because clocks differ
-_CLOCK_TOLERANCE = 30.0
 
 
 async def wait_for_new_block(ctx: RunContext, step: ReleaseStep, wait: LedgerWait) -> Result | None:
@@ -50,9 +49,9 @@ async def wait_for_new_block(ctx: RunContext, step: ReleaseStep, wait: LedgerWai
             figures = channels[wait.verdict.service.channel]
             if figures.height is None or figures.block_age is None or figures.height <= heights.get(node_id, -1):
                 continue
-            if node_id in recent_ids and abs(figures.block_age) <= _CLOCK_TOLERANCE:
+            if node_id in recent_ids and abs(figures.block_age) <= BLOCK_AGE_TOLERANCE:
                 return None
-            if abs(figures.block_age) <= pause + _CLOCK_TOLERANCE:
+            if abs(figures.block_age) <= pause + BLOCK_AGE_TOLERANCE:
                 recent_ids.add(node_id)
             # A download brings ever younger blocks. With a wrong clock, new blocks all look equally old.
             if figures.block_age < ages.get(node_id, math.inf) - _POLL_SECONDS:
