@@ -5,7 +5,7 @@ Each rule needs proof. A policy that names more than roles, for example, is assu
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from bevel_tui.platforms.fabric.configuration import channel_settings as fields
 from bevel_tui.platforms.fabric.configuration.channel_settings import ChannelConfig, ChannelSetting, parse_quantity
@@ -95,22 +95,19 @@ def _check_block_policies(config: ChannelConfig) -> Iterator[BlockingSetting]:
     path = "/Channel/Orderer/BlockValidation"
     orderers = config.msps.get("Orderer", [])
     is_raft = fields.CONSENTERS in config.settings  # only the leader signs a block
-    if (
-        is_raft
-        and path in config.policies
-        and not any(_is_met(config, path, [msp], ("member", "orderer")) for msp in orderers)
-    ):
+    if is_raft and _has_no_signer(config, path, orderers, "orderer"):
         reason = f"No orderer's signature satisfies policy {path}, so the peers reject every new block"
         yield BlockingSetting(_name_field(path), "deliver", reason, advice=_PERMANENT)
     path = "/Channel/Readers"
     members = config.msps.get("Application", [])
-    if (
-        members
-        and path in config.policies
-        and not any(_is_met(config, path, [msp], ("member", "peer")) for msp in members)
-    ):
+    if members and _has_no_signer(config, path, members, "peer"):
         reason = f"No peer satisfies policy {path}, so the orderers deliver no blocks"
         yield BlockingSetting(_name_field(path), "deliver", reason, advice=CORRECT)
+
+
+def _has_no_signer(config: ChannelConfig, path: str, msps: Iterable[str], role: str) -> bool:
+    """Return whether a policy exists, and no single node with `role` in any of `msps` satisfies it."""
+    return path in config.policies and not any(_is_met(config, path, [msp], ("member", role)) for msp in msps)
 
 
 def list_definition_blockers(settings: Mapping[str, ChannelSetting], config: ChannelConfig) -> list[BlockingSetting]:
