@@ -149,7 +149,10 @@ def _find_ledger_steps(proposal: Proposal, facts: PermanentFacts) -> dict[Ledger
 
 
 def _classify_volume(proposal: Proposal, step: ReleaseStep) -> VolumeState:
-    """Tell from its claims whether a node has lost data. Other operators are trusted to keep their volumes."""
+    """Tell from its claims whether a node has lost data. `VolumeState` explains the results.
+
+    Other operators are trusted to keep their volumes. For our own nodes, the first evidence that applies decides.
+    """
     running = proposal.running
     if not running.is_own(step) or step.id in proposal.current_copies:
         return "kept"
@@ -158,17 +161,21 @@ def _classify_volume(proposal: Proposal, step: ReleaseStep) -> VolumeState:
         return "empty"
     if any(map(read_backup_time, claims)):
         return "restored"
-    if any(CATCHING_UP in claim.annotations for claim in claims):
+    if any(CATCHING_UP in claim.annotations for claim in claims):  # an earlier run found that the volume is new
         return "replaced"
     if any(map(fingerprints.is_marked, claims)):
         return "kept"
-    # a complete deployment marks keys and claims together, so these claims are newer
-    if any(map(fingerprints.is_marked, map(KubeObject, running.namespace(step.cluster, step.namespace).secrets))):
+    # A complete deployment marks keys and claims together. If only the keys are marked, the claims were created later.
+    secrets = map(KubeObject, running.namespace(step.cluster, step.namespace).secrets)
+    if any(map(fingerprints.is_marked, secrets)):
         return "empty" if all(map(_is_blank, claims)) else "replaced"
-    return "replaced" if any(_is_join_lost(running, join, step) for join in _list_joins(proposal, step)) else "kept"
+    # Nothing is marked, so the only evidence of a loss is a claim that is newer than the Job that joined the node.
+    is_join_lost = any(_is_join_lost(running, join, step) for join in _list_joins(proposal, step))
+    return "replaced" if is_join_lost else "kept"
 
 
 def _is_blank(claim: KubeObject) -> bool:
+    """Return whether a claim is waiting for a new volume that will have no data."""
     return claim.phase == "Pending" and not {"dataSource", "dataSourceRef", "volumeName"} & claim.spec.keys()
 
 
