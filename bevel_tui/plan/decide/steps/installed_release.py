@@ -119,7 +119,7 @@ class _DeployedRelease:
             return digest, ""
         if difference != "other" or is_permanent:
             return installed, ""
-        form = None if defect else self._find_repository_form()
+        form = None if defect else self._match_form_by_record()
         if form:
             return (digest, form.correction) if form.correction else (installed, "")
         return digest, defect
@@ -134,13 +134,14 @@ class _DeployedRelease:
             return release_digest(step, self.located.digest, self.followed) != self.record.digest
         return patched is not None and patched != self.running.answer(PatchedDigest(step.id, step))
 
-    def _find_repository_form(self) -> EarlierForm | None:
-        """Return the form in which an earlier version installed the release from Bevel's Helm repository, or None.
+    def _match_form_by_record(self) -> EarlierForm | None:
+        """Return the planned or earlier values and patches that match the release's Helm record, or None.
 
-        The digest of such a release cannot be recomputed, because it covers a packaged chart whose lock file contains a
-        timestamp. The Helm record is compared instead: its values, its handoff files, and its templates, which reveal
-        the patches. The record does not include subcharts, so this fallback is only used for records without the
-        `CHART` label. Raise BevelError if a required read fails.
+        This recognizes an unchanged release that an earlier version installed from Bevel's Helm repository. Its digest
+        cannot be recomputed, because it covers a packaged chart whose lock file contains a timestamp. The record is
+        compared instead: its values, its handoff files, and its templates, which reveal the patches. The record does
+        not include subcharts, so this fallback is only used for records without the `CHART` label. Raise BevelError if
+        a required read fails.
         """
         running = self.running
         step = self.step
@@ -151,10 +152,12 @@ class _DeployedRelease:
         if release is None or release.text("chart", "metadata", "version") != pin.version:
             return None
         for form in (EarlierForm(step.values, step.patches), *step.earlier):
-            if _has_values(release.value("config"), running.answer(PresetSecrets()).fill(form.values)):
-                planned = running.answer(ChartFiles(step.id, tuple(form.patches), step))
-                if _select_templates(planned, pin) == _select_templates(list_chart_files(release), pin):
-                    return form
+            planned_values = running.answer(PresetSecrets()).fill(form.values)
+            if not _has_values(release.value("config"), planned_values):
+                continue
+            planned_files = running.answer(ChartFiles(step.id, tuple(form.patches), step))
+            if _select_templates(planned_files, pin) == _select_templates(list_chart_files(release), pin):
+                return form
         return None
 
     def _find_difference(self) -> Difference:
