@@ -112,7 +112,7 @@ def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[Ne
     results = collect_results(view)
     sections = [
         _Section("Warnings", [*results.risks, *results.warnings]),
-        _Section("Changed", [*results.losses, *filter(None, [_count_releases(view)]), *results.changes]),
+        _Section("Changed", [*results.losses, *filter(None, [_describe_release_actions(view)]), *results.changes]),
         _Section("Notes", results.notes),
         _Section("Next", list(next_steps.lines(steps))),
     ]
@@ -153,7 +153,8 @@ def _describe_simulation(view: RunView) -> list[str]:
     return [f"simulated clusters{' and placeholder charts' if has_placeholders else ''}; no containers were started"]
 
 
-def _count_releases(view: RunView) -> str:
+def _describe_release_actions(view: RunView) -> str:
+    """Return text such as ``3 releases installed, 1 release upgraded``, or "" if no release was applied."""
     actions = Counter(step.applied.action for step in view.steps.values() if step.applied is not None)
     return ", ".join(f"{plural(count, 'release')} {_ACTIONS.get(name, name)}" for name, count in actions.items())
 
@@ -162,7 +163,7 @@ def _describe_changed_steps(view: RunView) -> str:
     has_changed = any(
         step.state == "ok" and step.kind not in ("check", "address", "dns", "cluster") for step in view.steps.values()
     )
-    return _count_releases(view) or ("objects only, no releases" if has_changed else "")
+    return _describe_release_actions(view) or ("objects only, no releases" if has_changed else "")
 
 
 def _list_check_warnings(view: RunView) -> list[str]:

@@ -226,7 +226,9 @@ def _build_organization_row(
 ) -> OrganizationRow:
     own_findings = [finding for finding in findings if belongs(finding, place)]
     (ready, pods) = _count_pods(cluster, place)
-    (releases, has_started) = _count_releases(snapshot, cluster, place)
+    statuses = _read_release_statuses(snapshot, cluster, place)
+    releases = _count_deployed_releases(snapshot, place, statuses)
+    has_started = bool(statuses)
     state = _evaluate_findings(own_findings)
     if not has_started and not cluster.knows("Secret"):  # Helm stores its releases in Secrets
         state = "unknown" if state == "ok" else state
@@ -272,14 +274,22 @@ def _count_pods(cluster: ClusterSnapshot, place: OverviewPlace) -> tuple[int, in
     return sum(pod.is_ready for pod in pods), len(pods)
 
 
-def _count_releases(snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace) -> tuple[tuple[int, int], bool]:
-    """Return (deployed, total) for the releases in `place`, and whether any of them is installed."""
+def _read_release_statuses(
+    snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace
+) -> dict[tuple[str, str], str]:
+    """Return the status of each installed release in `place`, by namespace and name. Argo CD's count as deployed."""
     statuses = dict.fromkeys(argocd_releases(cluster, find_network(snapshot, place).steps), "deployed")
     statuses |= {(release.namespace, release.name): release.status for release in cluster.releases}
-    statuses = {key: status for key, status in statuses.items() if key[0] in place.namespaces}
+    return {key: status for key, status in statuses.items() if key[0] in place.namespaces}
+
+
+def _count_deployed_releases(
+    snapshot: Snapshot, place: OverviewPlace, statuses: dict[tuple[str, str], str]
+) -> tuple[int, int]:
+    """Return (deployed, total) for the planned releases in `place`, or for the installed ones if there is no plan."""
     planned = {(str(step.namespace), str(step.release)) for step in list_planned_releases(snapshot, place)}
     counted = planned or set(statuses)
-    return (sum(statuses.get(key) == "deployed" for key in counted), len(counted)), bool(statuses)
+    return sum(statuses.get(key) == "deployed" for key in counted), len(counted)
 
 
 def list_node_metrics(snapshot: Snapshot, place: OverviewPlace) -> list[LedgerMetrics]:
