@@ -1,5 +1,6 @@
-"""Plan the password Secrets of a closed organization, and pass each password to the containers that need it.
+"""Plan the Secrets with an organization's generated passwords, and pass each password to the containers that need it.
 
+This applies to closed organizations, which are those that don't use the publicly known passwords of Bevel's samples.
 Each container only gets its own passwords. The exception is the CA, which mounts the whole Secret so that adding a node
 doesn't restart it.
 """
