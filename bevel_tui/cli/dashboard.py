@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import time
-from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -28,7 +27,6 @@ if TYPE_CHECKING:
 
 #: Interval between rounds of reachability checks, in seconds.
 PROBE = 30.0
-_SKIPPED_CHECKS = "There are other faults, so the run skips its checks. The dashboard shows whether the repair worked."
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -114,7 +112,7 @@ def build_screen(
     from bevel_tui.cli.connect import write_files
     from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
     from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
-    from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+    from bevel_tui.ui.dashboard.snapshot_source import RepairPreview, SnapshotSource
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
     from bevel_tui.views.review.change_list import list_preview_lines
@@ -123,28 +121,23 @@ def build_screen(
         setup = create_setup(kubeconfig, preset, rehearsal=rehearsal)
     make_options = partial(setup.make_options, kubeconfig=kubeconfig)
 
-    #: The effects of each network's last preview. The next run is limited to these effects.
-    shown: dict[str, ShownEffects | None] = {}
-
-    def retry(name: str) -> None:
+    def retry(name: str, *, shown: ShownEffects | None = None, check: bool = True) -> None:
         network = source.network(name)
         if network is not None:
-            options = make_options(shown=shown.pop(name, None))
-            if source.has_several_causes(name):
-                # Another fault would fail the run's checks, and the run would then block that fault's repair.
-                options = replace(options, check=False)
+            options = make_options(shown=shown, check=check)
             deployment = Deployment(network=network, options=options, rehearsal=rehearsal, is_stored=True)
             dashboard.app.push_screen(DeployScreen(deployment))
 
-    async def preview(name: str) -> list[str]:
+    async def preview(name: str) -> RepairPreview:
         network = source.network(name)
         deployed = await read_deployed(network, kubeconfig=kubeconfig) if network is not None else None
         if deployed is None:
-            return ["None of the reachable clusters stores the preset, so there is nothing to deploy."]
+            return RepairPreview(["None of the reachable clusters stores the preset, so there is nothing to deploy."])
         result = await api.preview(deployed, make_options(journal=False))
-        shown[name] = result.shown
-        notes = [_SKIPPED_CHECKS] if source.has_several_causes(name) else []
-        return [*list_preview_lines(name, result), *notes]
+        # Another fault would fail the run's checks, and the run would then block that fault's repair.
+        skips_checks = source.has_several_causes(name)
+        start = partial(retry, name, shown=result.shown, check=not skips_checks)
+        return RepairPreview(list_preview_lines(name, result), skips_checks, start)
 
     def watch(network: Network) -> DashboardScreen:
         new_watching = api.watch([network], kubeconfig=kubeconfig, probe=probe)

@@ -17,7 +17,7 @@ from bevel_tui.text.display import text_width
 from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.ui.activity import add_quit_guard, start_activity
-from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
+from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, RepairPreview, SnapshotSource
 from bevel_tui.ui.deployment.session import get_host
 from bevel_tui.ui.widgets.dialog import (
     CLOSE,
@@ -40,6 +40,7 @@ _MANAGED_VERBS = frozenset({"renew", "restore", "close"})
 #: The width of a dialog's text, leaving room for a scroll bar
 _TEXT_WIDTH = 68
 
+_SKIPPED_CHECKS = "There are other faults, so the run skips its checks. The dashboard shows whether the repair worked."
 _NO_ACTIVE_RUN = """\
 No run is active in this terminal.
 To extend the time limit of a run in another terminal, press x there.
@@ -163,20 +164,20 @@ def _preview_and_confirm(screen: Screen[None], source: SnapshotSource, about: Su
     For a deployment, compute its effects first so that the dialog can show them.
     """
 
-    async def preview(list_effects: Callable[[str], Awaitable[list[str]]]) -> None:
+    async def show_preview(preview_repair: Callable[[str], Awaitable[RepairPreview]]) -> None:
         try:
-            effects = await list_effects(str(action.network))
+            preview = await preview_repair(str(action.network))
         except BevelError as error:
-            effects = [f"Cannot preview the changes: {error.message}"]
+            preview = RepairPreview([f"Cannot preview the changes: {error.message}"])
         if screen.is_current:
-            _confirm_action(screen, source, about, action, effects)
+            _confirm_action(screen, source, about, action, preview)
 
     if action.objection:
         _show_objection(screen, action)
     elif action.kind == "retry-release" and action.network is not None and source.preview is not None:
-        start_activity(screen, "Previewing the repair", partial(preview, source.preview), restarts=True)
+        start_activity(screen, "Previewing the repair", partial(show_preview, source.preview), restarts=True)
     else:
-        _confirm_action(screen, source, about, action)
+        _confirm_action(screen, source, about, action, RepairPreview([]))
 
 
 def _wrap_command(command: str) -> str:
@@ -192,7 +193,7 @@ def _show_objection(screen: Screen[None], action: Action) -> None:
 
 
 def _confirm_action(
-    screen: Screen[None], source: SnapshotSource, about: Subject, action: Action, effects: Sequence[str] = ()
+    screen: Screen[None], source: SnapshotSource, about: Subject, action: Action, preview: RepairPreview
 ) -> None:
     def start() -> None:
         if action.kind != "retry-release":
@@ -201,10 +202,16 @@ def _confirm_action(
             screen.notify(clean(f"Run this command: {action.command}"), severity="warning")
         else:
             source.follow_repair(source.describe_repair([action], [about]))
-            source.retry(action.network)
+            start_run = preview.start or partial(source.retry, action.network)
+            start_run()
 
+    effects = list(preview.lines)
+    equivalent = action.shell_command
+    if preview.skips_checks:
+        effects.append(_SKIPPED_CHECKS)
+        equivalent = equivalent and replace(equivalent, arguments=(*equivalent.arguments, "--no-checks"))
     text = "\n\n".join(filter(None, (clean(action.effect), "\n".join(map(clean, effects)))))
-    command = shorten_command(action.shell_command)
+    command = shorten_command(equivalent)
     if command:
         text += "\n\nEquivalent command:\n" + _wrap_command(command)
     show_choice_dialog(screen.app, clean(action.title), text, NOT_NOW, make_yes_button("Do it", start, alias="d"))

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import lru_cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Literal, Protocol
@@ -73,6 +73,16 @@ _QUIT_WARNING = "A repair is still running. Quitting may leave it unfinished."
 Retry = Callable[[str], None]
 
 
+@dataclass(frozen=True, slots=True)
+class RepairPreview:
+    """What redeploying a network would do. `start` begins exactly that run, even if the network has changed since."""
+
+    lines: Sequence[str]
+    skips_checks: bool = False
+    #: None if the changes could not be previewed
+    start: Callable[[], None] | None = None
+
+
 @lru_cache(maxsize=1)
 def _load_preset(path: str, _modified: int) -> Network:
     return api.load(path)
@@ -120,8 +130,8 @@ class SnapshotSource:
         self.manage: Callable[[str, str, str | None], None] | None = None
         #: Whether the user's preset file has changes that have not been deployed
         self.has_undeployed_edits = False
-        #: Returns the effects of repairing the named network, one per line
-        self.preview: Callable[[str], Awaitable[list[str]]] | None = None
+        #: Previews a repair that redeploys the named network
+        self.preview: Callable[[str], Awaitable[RepairPreview]] | None = None
         #: None if the dashboard cannot deploy
         self.retry: Retry | None = None
         self.snapshot: Snapshot | None = None

@@ -1,0 +1,89 @@
+"""A repair that deploys does what its dialog showed, even if the network's faults change while the dialog is open."""
+
+import shlex
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.api import inventory
+from bevel_tui.cli import deploy
+from bevel_tui.cli.dashboard import build_screen
+from bevel_tui.operations.deploy.plan_diff import Preview
+from bevel_tui.records.findings import Finding
+from bevel_tui.ui.app import BevelApp
+from bevel_tui.ui.base import BaseScreen
+from bevel_tui.ui.dashboard.action_dialog import offer_actions
+from bevel_tui.ui.deployment import run_screen
+from bevel_tui.ui.wizard.session import Setup
+from tests.ui.dashboard.dashboard_driver import drawn
+from tests.ui.dashboard.recorded import Played, image_gone, scaled_to_zero
+from tests.ui.snapshot import picture, running, settle, wait_for_text
+
+NETWORK = "besu-two-clusters"
+MISSING_RELEASE = Finding(
+    code="HELM-MISSING",
+    cause="",
+    remedy="",
+    command=f"bevel-tui deploy {NETWORK}",
+    cluster="east",
+    namespace="supplychain-bes",
+    kind="Release",
+    name="not-installed",
+)
+
+
+@pytest.fixture
+def deployments(monkeypatch):
+    """Replace the clusters' part of a repair, and collect the deployments that the dashboard starts."""
+    started = []
+
+    async def read_deployed(network, kubeconfig):
+        return network
+
+    async def preview(network, options):
+        return Preview()
+
+    def open_deployment(deployment):
+        started.append(deployment)
+        return BaseScreen()
+
+    monkeypatch.setattr(inventory, "read_deployed", read_deployed)
+    monkeypatch.setattr(api, "preview", preview)
+    monkeypatch.setattr(run_screen, "DeployScreen", open_deployment)
+    return started
+
+
+def break_network(causes):
+    return image_gone() if causes == 1 else image_gone(scaled_to_zero("validator-1"))
+
+
+def parse_equivalent_command(dialog):
+    line = next(line for line in dialog.split("Equivalent command:")[1].splitlines() if "bevel-tui deploy" in line)
+    command = line[line.index("bevel-tui deploy") :].split("  ")[0]
+    with deploy.command.make_context("deploy", shlex.split(command)[2:]) as context:
+        return context.params
+
+
+@pytest.mark.parametrize(
+    ("previewed_causes", "later_causes", "skips_checks"),
+    [(1, 2, False), (2, 1, True)],
+    ids=["a-cause-appears", "a-cause-disappears"],
+)
+async def test_repair_skips_its_checks_only_if_its_dialog_said_so(
+    previewed_causes, later_causes, skips_checks, deployments
+):
+    played = Played(break_network(previewed_causes))
+    screen = build_screen(played, probe=None, setup=Setup())
+    async with running(BevelApp(screen), (120, 40)) as pilot:
+        await drawn(pilot, screen.source, 1)
+        offer_actions(screen, screen.source, MISSING_RELEASE)
+        await wait_for_text(pilot, "Equivalent command:")
+        dialog = picture(pilot.app)
+        played.queue.put_nowait(break_network(later_causes))
+        await drawn(pilot, screen.source, 2)
+        assert len(screen.source.situations[NETWORK].causes) == later_causes
+        await pilot.press("d")  # unlike y, it is accepted as soon as the dialog opens
+        await settle(pilot)
+    assert ("so the run skips its checks" in dialog) is skips_checks
+    assert parse_equivalent_command(dialog)["no_checks"] is skips_checks
+    assert [deployment.options.check for deployment in deployments] == [not skips_checks]
