@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -13,9 +14,11 @@ from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.decide.steps.release_digests import expected_digest
+from bevel_tui.plan.corrections import revert_missing_corrections
+from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.fabric import images
+from bevel_tui.platforms.fabric.charts.patch_names import LEDGER_SEQUENCE, PRESENT_ENDORSERS
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.ledgers.fabric.programs import find_refusal
@@ -100,6 +103,19 @@ def test_an_upgrade_changes_nodes_and_repeats_no_job(old: str, new: str, charts:
     installed, wanted = make_network(2024, version=old), make_network(2024, version=new)
     assert list_upgraded(installed, wanted) == charts
     assert list_effects(RecordedState.of(installed), wanted) == ()
+
+
+@pytest.mark.parametrize("version", ["2.5.4", "2.5.16"])
+def test_uncorrected_chaincode_jobs_of_every_earlier_version_count_as_unchanged(version: str) -> None:
+    added = {LEDGER_SEQUENCE, PRESENT_ENDORSERS}
+    wanted = plan_releases(make_network(2024, version=version))
+    jobs = [step for step in plan_releases(make_network(2024, version="2.5.4")).values() if added & set(step.patches)]
+    forms = [(job, form) for job in jobs for form in job.earlier if added.isdisjoint(form.patches)]
+    assert len(forms) > len(jobs)
+    for job, form in forms:
+        installed = release_digest(replace(job, values=form.values, patches=form.patches), "chart", {})
+        compared = revert_missing_corrections(wanted[job.id], {})
+        assert expected_digest(compared, "chart", {}, installed) == (installed, "")
 
 
 @pytest.mark.parametrize("defaults", [2024, 2026])

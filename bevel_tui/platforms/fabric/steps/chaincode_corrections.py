@@ -50,7 +50,8 @@ def correct_job(step: ReleaseStep, definition: Definition, *, needs_objects: boo
     if step.chart not in _PATCHES:
         return step
     form = _correct_form(EarlierForm(step.values, step.patches), step.chart, definition)
-    # a corrected Job that ran with Bevel's images must not run again when Fabric is upgraded
+    # A corrected Job that ran with Bevel's images must not run again when Fabric is upgraded. That is the first earlier
+    # form. The others predate this correction, so no release was ever installed with both.
     earlier = (*step.earlier, *(_correct_form(one, step.chart, definition) for one in step.earlier[:1]))
     corrected = replace(step, values=form.values, patches=form.patches, earlier=earlier)
     if needs_objects:
