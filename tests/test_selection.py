@@ -31,7 +31,7 @@ def test_quick_set_covers_every_package(package: str) -> None:
 
 
 def test_quick_set_has_the_wizard_deployments_and_a_diagnosis() -> None:
-    assert "ui/test_wizard.py::test_from_nothing_to_a_preset_and_a_deployment" in QUICK_ENTRIES
+    assert "ui/test_wizard.py::test_wizard_saves_and_deploys_a_new_preset" in QUICK_ENTRIES
     assert "test_smoke.py" in QUICK_ENTRIES
     assert "cli/test_diagnose.py::test_problem_has_a_remedy_and_gives_exit_code_7" in QUICK_ENTRIES
 

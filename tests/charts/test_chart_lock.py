@@ -12,7 +12,7 @@ from tests.charts.chart_variants import find_distinct_releases, list_releases, l
 from tests.platforms.networks import besu
 
 
-def test_patch_code_is_that_of_the_lock() -> None:
+def test_patch_sources_match_the_chart_lock() -> None:
     assert chart_lock.list_changed_sources() == [], chart_lock.HOW
 
 

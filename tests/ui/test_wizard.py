@@ -101,7 +101,7 @@ async def _fail_to_start_sandbox(_contexts: list[str]) -> Any:
     raise BevelError(Code.SANDBOX, "The sandbox did not start.", details=("no memory",))
 
 
-async def test_from_nothing_to_a_preset_and_a_deployment(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+async def test_wizard_saves_and_deploys_a_new_preset(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     deployed = Deployed()
     app, setup = wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=deployed))
     async with running(app, (120, 40)) as pilot:

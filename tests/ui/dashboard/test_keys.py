@@ -137,7 +137,7 @@ async def test_colon_goes_to_pages_and_quits():
 
 
 @pytest.mark.parametrize(("key", "tab"), [("Y", "yaml"), ("d", "events"), ("l", "log")])
-async def test_row_keys_show_yaml_state_and_logs(key, tab):
+async def test_row_key_opens_the_yaml_events_or_log_tab(key, tab):
     async with dashboard(Played(image_gone())) as (pilot, _):
         await press(pilot, "1", key)
         assert isinstance(pilot.app.screen, ObjectScreen)
