@@ -143,7 +143,7 @@ def _describe_commit(chaincode: Chaincode, committed: Definition | None) -> Iter
     if committed is not None and committed.content == define(chaincode).content:
         if chaincode.sequence > committed.sequence:
             sentence = f"presets with a sequence below {chaincode.sequence} for {name} are refused from now on"
-            yield replace(make_effect("sequence-raised", name, sentence), is_one_way=True)
+            yield replace(make_effect("sequence-raised", name, sentence, "warning"), is_one_way=True)
         return
     is_same_version = committed is not None and committed.version == chaincode.version
     subject = f"a new definition of {name}" if is_same_version else f"version {chaincode.version} of {name}"
