@@ -28,7 +28,7 @@ Harm = Literal["deletion", "restart", "wider access", "lost manual change"]
 _WORDS: dict[Harm, str] = {
     "deletion": r"delet|remov|replac|renew",
     "restart": r"restart|stop|remov|delet|replac|connections may drop",
-    "wider access": r"widen|more addresses|can also connect",
+    "wider access": r"widen|may gain access|more (addresses|ports)|can also connect",
     "lost manual change": r"manual.*\b(lost|lose|overwrit|undo|revert)|overwrit|undo|revert|put back|roll\w* back",
 }
 #: words of a line that says what does not happen
