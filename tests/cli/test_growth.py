@@ -168,10 +168,10 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
 
     # what an application gets of it: two channels, the new peer, names and CA certificates as the gateways have them
     material = profiles(operator, tmp_path / "connection")
-    assert set(material) == {"supplychain", "carrier"}
+    assert set(material) == {"supplychain", "carrier", "supplychain.in-cluster", "carrier.in-cluster"}
     assert set(material["carrier"]["channels"]) == {"allchannel", "second"}
     assert len(material["carrier"]["peers"]) == 2
-    for profile in material.values():
+    for profile in (material["supplychain"], material["carrier"]):
         nodes = profile["orderers"], profile["peers"], profile["certificateAuthorities"]
         assert len(handshakes(kubeconfig, profile)) == sum(map(len, nodes)) >= 5
     assert leaked(kubeconfig, tmp_path / "connection") == []
