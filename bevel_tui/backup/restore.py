@@ -33,11 +33,11 @@ from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.site_search import SearchedSite, SiteSearch
 from bevel_tui.plan.observed.stored_records import BACKED_UP, inventory_ref
 from bevel_tui.platforms.common.organizations import find_organization
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, RESTORED
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.text.shell import kubectl
 
 #: timeout in seconds for a pending deletion of the organization's namespace to finish
 _DELETION_TIMEOUT = 90.0
@@ -112,7 +112,8 @@ async def _wait_for_deletion(access: ConnectedCluster, backup: Backup) -> None:
                 await wait_until_deleted(access.client, ref)
         except TimeoutError:
             message = f"Namespace {name} is still being deleted after {_DELETION_TIMEOUT:.0f} s. Nothing was changed."
-            remedy = f"Find out what is blocking the deletion: {kubectl(access.context)} get namespace {name} -o yaml"
+            command = kubectl(None, f"get namespace {name} -o yaml").for_context(access.context)
+            remedy = f"Find out what is blocking the deletion: {command.render()}"
             raise BevelError(Code.STEP_FAILED, message, remedy=remedy) from None
 
 

@@ -58,13 +58,13 @@ from bevel_tui.plan.observed.data_origins import IDLE_SINCE
 from bevel_tui.plan.observed.stored_positions import can_record_positions
 from bevel_tui.platforms.common.organizations import find_organization, namespace_of
 from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, SecretStep
 from bevel_tui.tasks import gather_all
-from bevel_tui.text.shell import kubectl
 
 #: a callback that receives progress messages
 ReportProgress = Callable[[str], None]
@@ -397,9 +397,8 @@ async def _start_after_outage(settings: _SaveSettings, node: VolumeNode) -> None
     context = settings.clusters[node.cluster].context
     commands = []
     for workload, count in node.replicas.items():
-        commands.append(
-            f"{kubectl(context, node.namespace)} scale --replicas={count} {workload.kind.lower()}/{workload.name}"
-        )
+        scale = kubectl(node.namespace, f"scale --replicas={count} {workload.kind.lower()}/{workload.name}")
+        commands.append(scale.for_context(context).render())
     command = " && ".join(commands)
     settings.tell(
         f"{node.release}: waiting for cluster {node.cluster} to respond, to start the node again with: {command}"

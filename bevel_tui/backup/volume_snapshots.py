@@ -16,11 +16,11 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.connections import read_object
 from bevel_tui.platforms.common.manifest_builders import meta
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.text.quantities import quantity
-from bevel_tui.text.shell import kubectl
 
 _VERSION = f"{SNAPSHOTS}/v1"
 #: timeouts in seconds for taking a snapshot, for the provider to store it, and for importing it into another cluster
@@ -108,11 +108,12 @@ async def _wait_for_status(
                     limit.reschedule(min(end, loop.time() + error_timeout) if error else end)
     except TimeoutError:
         pass
+    command = kubectl(namespace, f"describe volumesnapshot {name}").for_context(access.context)
     raise BevelError(
         Code.STEP_FAILED,
         f"VolumeSnapshot {namespace}/{name} in cluster {access.name} "
         + (f"failed: {error}" if error else "was not ready in time"),
-        remedy=f"For details, run: {kubectl(access.context, namespace)} describe volumesnapshot {name}",
+        remedy=f"For details, run: {command.render()}",
     )
 
 

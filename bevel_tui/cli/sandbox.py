@@ -11,8 +11,9 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.output.text_stream import print_text
+from bevel_tui.records.commands import kubectl
 from bevel_tui.text.display.state_labels import plural
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 
 @click.group(cls=help_format.ClickGroup)
@@ -92,11 +93,12 @@ def up(
         if not (sys.stdout.isatty() and sys.stderr.isatty()):  # scripts read the path from the first line
             click.echo(kubeconfig)
         deploy = f"bevel-tui deploy --preset {quoted(preset)}" if preset else "bevel-tui"  # the wizard
+        get_nodes = kubectl(None, "get nodes").for_context(contexts[0])
         print_text(
             f"The sandbox is running with {plural(len(contexts), 'context')}: {', '.join(map(quoted, contexts))}. Press Ctrl+C to stop.\n"
             "In another terminal:\n"
             f"  export KUBECONFIG={quoted(kubeconfig)}\n"
-            f"  {kubectl(contexts[0])} get nodes\n"
+            f"  {get_nodes.render()}\n"
             f"  {deploy}",
             err=True,
         )

@@ -27,6 +27,7 @@ from bevel_tui.kubernetes_objects.readiness import State, evaluate_readiness, ha
 from bevel_tui.kubernetes_objects.restricted_job import KEPT
 from bevel_tui.plan.observed.rbac import describe_needs, list_job_permissions
 from bevel_tui.reachability.probe_pod.job import ROLE
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.labels import NETWORK
 from bevel_tui.records.objects import (
     KubeEvent,
@@ -38,7 +39,6 @@ from bevel_tui.records.objects import (
 from bevel_tui.records.problem import Problem, ProblemError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import run_tasks
-from bevel_tui.text.shell import kubectl
 
 #: values of `Problem.code`: the user or pod was denied, the pod cannot run, or the pod timed out
 DENIED = "job-denied"
@@ -219,7 +219,8 @@ class _PodWait:
 
 
 def _suggest_command(access: ConnectedCluster, namespace: str) -> str:
-    return f"See: {kubectl(access.context, namespace)} get pods,events"
+    command = kubectl(namespace, "get pods,events").for_context(access.context)
+    return f"See: {command.render()}"
 
 
 @contextlib.contextmanager

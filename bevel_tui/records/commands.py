@@ -1,4 +1,4 @@
-"""The commands that findings, checks and repairs suggest, as values.
+"""The commands that bevel-tui suggests, as values. This is the only way to build a kubectl command for a cluster.
 
 A rule says what to run, without knowing how this machine reaches the cluster. `CommandAccess` is added at the end, and
 `ShellCommand.render` produces the text. `advised_record` reads it back from stored results.
@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Literal, NamedTuple, get_args
 
-from bevel_tui.locations import find_local_kubeconfig
+from bevel_tui.locations import expand_home, find_local_kubeconfig
 from bevel_tui.text import shell
 
 #: the effects that a command can have on a cluster, from least to most severe
@@ -31,6 +31,7 @@ _READING_VERBS = {
         "status",
     },
 }
+_CONTEXT_OPTIONS = {"kubectl": "--context", "helm": "--kube-context"}
 #: kinds whose deletion is irreversible, because they contain data, keys or other objects
 _DATA_KINDS = (
     "pv",
@@ -53,13 +54,14 @@ class CommandAccess(NamedTuple):
     context: str
     cluster_kubeconfig: str | None = None
     shared_kubeconfig: str | None = None
+    #: the file that this run connects with; unlike the others, it takes precedence over that of a local cluster
+    connected_kubeconfig: str | None = None
 
     @property
     def kubeconfig(self) -> str | None:
         """The file that defines the context, unless that is the default one."""
-        return (
-            str(find_local_kubeconfig(self.context) or self.cluster_kubeconfig or self.shared_kubeconfig or "") or None
-        )
+        file = self.connected_kubeconfig or find_local_kubeconfig(self.context)
+        return str(file or self.cluster_kubeconfig or self.shared_kubeconfig or "") or None
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,12 +117,12 @@ class ShellCommand:
         if own and access and own.context:
             file = access.cluster_kubeconfig if own.context == access.context else None
             shared_file = own.shared_kubeconfig or access.shared_kubeconfig
-            access = CommandAccess(own.context, own.cluster_kubeconfig or file, shared_file)
+            access = own._replace(cluster_kubeconfig=own.cluster_kubeconfig or file, shared_kubeconfig=shared_file)
         return replace(self, access=access or own, otherwise=otherwise, pipe=pipe, then=then)
 
-    def for_context(self, context: str | None) -> ShellCommand:
-        """Return the command for a kubeconfig context, or for the current one if it is None."""
-        return self.bind(CommandAccess(context or ""))
+    def for_context(self, context: str | None, kubeconfig: str | None = None) -> ShellCommand:
+        """Return the command for a context in `kubeconfig`, or for the current context if `context` is None."""
+        return self.bind(CommandAccess(context or "", connected_kubeconfig=kubeconfig))
 
     def render(self) -> str:
         """Return the command line. Without access, it has the placeholder CONTEXT."""
@@ -152,10 +154,17 @@ class ShellCommand:
                 *self.arguments[1:],
                 file,
             )
-        if self.program in {"kubectl", "helm"} and self.verb != "config":
-            start = shell.kubectl if self.program == "kubectl" else shell.helm
-            return start(access.context, self.namespace, kubeconfig=access.kubeconfig), *self.arguments
+        # `kubectl config` works on the whole kubeconfig, unless --minify limits it to one context
+        if self.program in _CONTEXT_OPTIONS and (self.verb != "config" or "--minify" in self.arguments):
+            return self.program, *self._list_cluster_options(access), *self.arguments
         return self.program, *self.arguments
+
+    def _list_cluster_options(self, access: CommandAccess) -> list[str]:
+        file = access.kubeconfig
+        if file and file.startswith("~"):  # the shell does not expand it in quotes, and neither do kubectl and Helm
+            file = str(expand_home(file))
+        options = (("--kubeconfig", file), (_CONTEXT_OPTIONS[self.program], access.context), ("-n", self.namespace))
+        return [f"{name} {shell.quoted(value)}" for name, value in options if value]
 
 
 def _classify_step(step: ShellCommand) -> CommandEffect:
@@ -172,7 +181,10 @@ def _classify_step(step: ShellCommand) -> CommandEffect:
 
 
 def kubectl(namespace: str | None, words: str) -> ShellCommand:
-    """Return a kubectl command. The `words` in the knowledge base can start with ``-n NAMESPACE``."""
+    """Return a kubectl command. Values in `words` must already be quoted for a shell.
+
+    The `words` in the knowledge base can start with ``-n NAMESPACE``.
+    """
     arguments = shell.SHELL_WORD.findall(words)
     if arguments[:1] == ["-n"]:
         _, namespace, *arguments = arguments

@@ -32,11 +32,12 @@ from bevel_tui.plan.observed.observed_state import (
 from bevel_tui.plan.observed.rbac import MissingPermissions, Permission, describe_needs, render_roles
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject, MutableObject, Workload
 from bevel_tui.records.steps import ObjectRef, SecretStep, Step
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 #: ``snapshot`` falls back to copying files if the storage driver does not support snapshots
 Method = Literal["copy", "snapshot"]
@@ -173,12 +174,13 @@ def _plan_organization(
     if problems:
         total = sum(len(node.claims) for node in nodes)
         context = running.clusters[organization.cluster].context
+        command = kubectl(namespace, "get pvc").for_context(context)
         incomplete = BevelError(
             Code.STEP_FAILED,
             f"The backup of {organization.name} is incomplete: {len(problems)} of its {total} volumes cannot be saved.",
             details=tuple(problems),
             remedy="Keep the earlier backups, which may contain these volumes. "
-            f"To inspect the claims, run: {kubectl(context, namespace)} get pvc",
+            f"To inspect the claims, run: {command.render()}",
         )
     return OrganizationVolumes(copies, incomplete=incomplete, pull_secrets=tuple(pull_secrets))
 
@@ -324,7 +326,6 @@ def describe_how_to_pause(node: VolumeNode, context: str) -> str:
     if FLUX_NAME in labels:
         target = f"{labels[FLUX_NAME]} -n {labels.get(_FLUX_NAMESPACE, node.namespace)} --context {context}"
         return f"Suspend the HelmRelease, and resume it after the backup: flux suspend helmrelease {target}"
-    return (
-        "Pause the controller that sets the number of replicas. To find its name, run: "
-        f"{kubectl(context, node.namespace)} get {workload.kind.lower()} {workload.name} --show-managed-fields -o yaml"
-    )
+    show = kubectl(node.namespace, f"get {workload.kind.lower()} {workload.name} --show-managed-fields -o yaml")
+    command = show.for_context(context).render()
+    return f"Pause the controller that sets the number of replicas. To find its name, run: {command}"

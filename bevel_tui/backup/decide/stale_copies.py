@@ -21,10 +21,11 @@ from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed import data_origins, fingerprints
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.observed.placement import NetworkSite
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.labels import RESTORED, UNFINISHED
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 
 def list_stale_volumes(backup: Backup, observed: ObservedState) -> list[Effect]:
@@ -109,6 +110,6 @@ def _format_remedy(backup: Backup, site: NetworkSite, objects: Sequence[KubeObje
     can_clean_up = site.cluster and not _is_live(backup, site) and not find_source(backup).is_at(site)
     if can_clean_up:
         return f"Empty the cluster, then restore all of its organizations: {format_cleanup_command(site)}\n{consent}"
-    prefix = kubectl(site.context, objects[0].namespace, kubeconfig=site.kubeconfig)
-    command = f"{prefix} delete {objects[0].kind.lower()} {' '.join(obj.name for obj in objects)}"
+    delete = kubectl(objects[0].namespace, f"delete {objects[0].kind.lower()} {' '.join(obj.name for obj in objects)}")
+    command = delete.for_context(site.context, site.kubeconfig).render()
     return f"{consent}\nIf nobody needs that data, stop its nodes, delete it and restore again: {command}"

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from bevel_tui.clusters.kube import proxies
 from bevel_tui.clusters.kube.contexts import Kubeconfig
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
 from bevel_tui.text.shell import quoted
@@ -49,11 +50,11 @@ def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> ContextEntry:
     context = kubeconfig.context(name)
     missing = kubeconfig.describe_missing_entry(context)
     if missing:
+        command = kubectl(None, f"config set-context {quoted(name)} --cluster=... --user=...")
         raise BevelError(
             Code.KUBECONFIG,
             f"The context {name!r} refers to {missing}.",
-            remedy="Add it to the kubeconfig, or correct the context: "
-            f"kubectl config set-context {quoted(name)} --cluster=... --user=...",
+            remedy=f"Add it to the kubeconfig, or correct the context: {command.render()}",
         )
     cluster = kubeconfig.entries["clusters", context.cluster]
     user = JsonView(kubeconfig.entries.get(("users", context.user)))

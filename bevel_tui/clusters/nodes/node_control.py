@@ -19,12 +19,12 @@ from bevel_tui.clusters.nodes.node_pods import NodePods, find_pod_rebuild, has_s
 from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.network.catch_up import CatchUpTracker, NodeReading
 from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Object, Pod
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import run_tasks
-from bevel_tui.text.shell import kubectl
 
 T = TypeVar("T")
 
@@ -153,8 +153,9 @@ async def _wait_for_pods(node: NodePods, is_reached: Callable[[list[Pod]], bool]
 
 
 def _make_timeout_error(node: NodePods, problem: str, seconds: float) -> BevelError:
+    command = kubectl(node.namespace, "get pods,events").for_context(node.access.context)
     return BevelError(
         Code.STEP_FAILED,
         f"{node.name} in cluster {node.access.name} {problem} within {seconds:.0f} s.",
-        remedy=f"See: {kubectl(node.access.context, node.namespace)} get pods,events",
+        remedy=f"See: {command.render()}",
     )

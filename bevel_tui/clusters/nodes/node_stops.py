@@ -27,12 +27,12 @@ from bevel_tui.network.services import list_services
 from bevel_tui.network.stop_rule import QuorumShortfall, State
 from bevel_tui.plan.observed.node_roles import find_endorser, plan_stop_lanes
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.snapshot import ListedVoters
 from bevel_tui.records.steps import Step
 from bevel_tui.tasks import gather_all
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import kubectl
 
 #: seconds to wait for unavailable nodes that make no progress before giving up on a stop; longer than a drain takes
 TIMEOUT_SECONDS = 300.0
@@ -453,9 +453,8 @@ class NodeStops:
         elif state not in {"down", "unknown"}:
             advice = f"Find out why {missing} is not taking part: bevel-tui diagnose {self._reader.network.name}"
         elif missing.managed and access is not None:
-            advice = (
-                f"Get {missing} running again. Start with: {kubectl(access.context, missing.namespace)} get pods,events"
-            )
+            command = kubectl(missing.namespace, "get pods,events").for_context(access.context)
+            advice = f"Get {missing} running again. Start with: {command.render()}"
         elif not missing.organization:
             advice = (
                 f"Ask the operator of {missing.release} to connect it to your nodes, or remove it from the ledger's "

@@ -23,6 +23,7 @@ from bevel_tui.plan.observed.stored_records import (
     inventory_ref,
     read_backup_time,
 )
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, RESTORED, network_labels, object_name
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, get_mutable
@@ -114,7 +115,8 @@ async def ensure_home(client: ClusterClient) -> None:
                 await wait_until_deleted(client, home)
         except TimeoutError:
             message = f"Namespace {HOME} has been terminating for more than {GONE:.0f} s."
-            remedy = f"Find and fix the cause: kubectl get namespace {HOME} -o yaml"
+            command = kubectl(None, f"get namespace {HOME} -o yaml").for_context(None)
+            remedy = f"Find and fix the cause: {command.render()}"
             raise BevelError(Code.ACCESS_DENIED, message, remedy=remedy) from None
         namespace = await client.get(home)
     if namespace is None:

@@ -9,6 +9,7 @@ import json
 import re
 
 from bevel_tui.interop.export.releases import ExportPlan
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef
 from bevel_tui.text import shell
@@ -48,10 +49,10 @@ def _render_commands(export_plan: ExportPlan, handoff: HandoffStep, chart: str |
 
     A handoff between operators goes through a file, because neither can read the other's cluster.
     """
-    kubectl = shell.kubectl(export_plan.context(handoff.cluster), handoff.source.namespace)
+    context = export_plan.context(handoff.cluster)
     into = handoff.target_object
     command = (
-        _build_content_command(handoff, kubectl) if into is None else _build_object_command(handoff, into, kubectl)
+        _build_content_command(handoff, context) if into is None else _build_object_command(handoff, into, context)
     )
     if handoff.crossing == "export":
         return _to_file(command, outgoing_file(handoff))
@@ -60,8 +61,9 @@ def _render_commands(export_plan: ExportPlan, handoff: HandoffStep, chart: str |
             raise ValueError(f"{handoff.id} writes a file for a chart that is not in this export")
         target = f"{chart}/{handoff.target_file}"
         return _to_file('cat "$from"' if handoff.crossing == "import" else command, target)
-    apply_command = f"{shell.kubectl(export_plan.context(handoff.target_cluster), into.namespace)} apply -f"
-    return [f'{apply_command} "$from"'] if handoff.crossing == "import" else [f"{command} | {apply_command} -"]
+    file = '"$from"' if handoff.crossing == "import" else "-"
+    apply = kubectl(into.namespace, f"apply -f {file}").for_context(export_plan.context(handoff.target_cluster))
+    return [apply.render() if handoff.crossing == "import" else f"{command} | {apply.render()}"]
 
 
 def _to_file(command: str, target: str) -> list[str]:
@@ -92,11 +94,11 @@ def _keep_field(field: str) -> str:
     return f"setpath({path}; $all | getpath({path}))"
 
 
-def _build_content_command(handoff: HandoffStep, kubectl: str) -> str:
+def _build_content_command(handoff: HandoffStep, context: str) -> str:
     source = handoff.source
     if handoff.log is not None:
-        return _build_log_command(handoff.source, handoff.log, kubectl)
-    get = f"{kubectl} get {source.kind.lower()} {source.name} -o json"
+        return _build_log_command(handoff.source, handoff.log, context)
+    get = kubectl(source.namespace, f"get {source.kind.lower()} {source.name} -o json").for_context(context).render()
     if handoff.key is not None:
         return f"{get} | jq -ej {shell.quoted(_build_key_filter(handoff))}"
     reduced = (
@@ -110,13 +112,14 @@ def _select_keys(handoff: HandoffStep) -> str:
     return "{" + ", ".join(json.dumps(key) for key in handoff.keep) + "}" if handoff.keep else "."
 
 
-def _build_log_command(pod: ObjectRef, log: ContainerLog, kubectl: str) -> str:
+def _build_log_command(pod: ObjectRef, log: ContainerLog, context: str) -> str:
     # the plan's regular expressions use jq's syntax, which differs from sed's
     match = f'[inputs | match({json.dumps(f"^(?:{log.pattern})$")}).captures[0].string] | last // error("not said yet")'
-    return f"{kubectl} logs {pod.name} -c {log.container} | jq -Rnj {shell.quoted(match)}"
+    logs = kubectl(pod.namespace, f"logs {pod.name} -c {log.container}").for_context(context)
+    return f"{logs.render()} | jq -Rnj {shell.quoted(match)}"
 
 
-def _build_object_command(handoff: HandoffStep, into: ObjectRef, kubectl: str) -> str:
+def _build_object_command(handoff: HandoffStep, into: ObjectRef, context: str) -> str:
     """Return a shell command that prints the target object as JSON."""
     source = handoff.source
     object_head = f'{{apiVersion: "v1", kind: "{into.kind}", metadata: {{name: "{into.name}", namespace: "{into.namespace}"}}, data: '
@@ -124,8 +127,8 @@ def _build_object_command(handoff: HandoffStep, into: ObjectRef, kubectl: str) -
     if handoff.log is not None:
         value = "$value | @base64" if encode else "$value"
         object_text = shell.quoted(f"{object_head}{{{json.dumps(str(handoff.key))}: ({value})}}}}")
-        return f'jq -en --arg value "$({_build_log_command(handoff.source, handoff.log, kubectl)})" {object_text}'
-    get = f"{kubectl} get {source.kind.lower()} {source.name} -o json"
+        return f'jq -en --arg value "$({_build_log_command(handoff.source, handoff.log, context)})" {object_text}'
+    get = kubectl(source.namespace, f"get {source.kind.lower()} {source.name} -o json").for_context(context).render()
     if handoff.key is not None:
         value_filter = _build_key_filter(handoff) + (" | @base64" if encode else "")
         return f"{get} | jq -e {shell.quoted(f'{object_head}{{{json.dumps(handoff.key)}: ({value_filter})}}}}')}"

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from functools import partial
 
 from bevel_tui.interop.export.handoffs import build_external_secrets, external_secret
 from bevel_tui.interop.export.releases import FILL_IN, ExportPlan, MissingValue, export_values, is_key_step
 from bevel_tui.platforms.registry import node_keys
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import (
     ClusterFact,
@@ -184,62 +184,67 @@ def list_commands(export_plan: ExportPlan) -> list[str]:
     """
     commands = []
     for cluster in export_plan.clusters():
-        kubectl = partial(shell.kubectl, export_plan.context(cluster))
+        context = export_plan.context(cluster)
         for secret in list_secrets(export_plan, cluster):
-            commands.append(_build_command(kubectl(secret.namespace), secret))
+            commands.append(_build_command(context, secret))
         for passwords in list_passwords(export_plan, cluster):
-            commands.append(_build_passwords_command(kubectl(passwords.namespace), passwords))
+            commands.append(_build_passwords_command(context, passwords))
         for release in _list_releases_with_secrets(export_plan, cluster):
-            commands.append(_build_values_command(kubectl(release.namespace), release))
+            commands.append(_build_values_command(context, release))
     return commands
 
 
-def _build_values_command(kubectl: str, release: ReleaseStep) -> str:
+def _build_values_command(context: str, release: ReleaseStep) -> str:
     gaps = list_secret_gaps(release)
     variables = {gap.path: f"env.v{i}" for i, gap in enumerate(gaps)}
     fields = f'"{VALUES_KEY}": ({secret_part(release, lambda gap: variables[gap.path])} | tojson | @base64)'
-    return _build_secret_command(kubectl, VALUES_SECRET.format(release.release), [gap.value for gap in gaps], fields)
+    name = VALUES_SECRET.format(release.release)
+    return _build_secret_command(context, release.namespace, name, [gap.value for gap in gaps], fields)
 
 
-def _build_command(kubectl: str, step: SecretStep) -> str:
+def _build_command(context: str, step: SecretStep) -> str:
     data = dict(step.data)
     if step.secret_type == "Opaque":  # noqa: S105 - a type
         fields = ", ".join(f'"{key}": (env.v{i} | @base64)' for i, key in enumerate(data))
-        return _build_secret_command(kubectl, step.name, list(data.values()), fields)
+        return _build_secret_command(context, step.namespace, step.name, list(data.values()), fields)
     user = data["username"]
     password = data["password"]
+    options = f"--type={step.secret_type} --from-file=.dockerconfigjson=/dev/stdin"
+    create = kubectl(step.namespace, f"create secret generic {step.name} {options}").for_context(context)
     return (
         f"user={_quote_value(user)} word={_quote_value(password)} jq -n "
         f'\'{{auths: {{"{data["server"]}": {{username: env.user, password: env.word, auth: (env.user + ":" + env.word | @base64)}}}}}}\' '
-        f"| {kubectl} create secret generic {step.name} --type={step.secret_type} --from-file=.dockerconfigjson=/dev/stdin"
+        f"| {create.render()}"
     )
 
 
-def _build_passwords_command(kubectl: str, step: PasswordsStep) -> str:
+def _build_passwords_command(context: str, step: PasswordsStep) -> str:
     """Return a command that generates the Secret's missing passwords, as a deployment does.
 
     Existing passwords are kept, so the command is safe to rerun.
     """
     if step.certificate_for is not None:
-        return _build_certificate_command(kubectl, step.name, step.certificate_for)
+        return _build_certificate_command(context, step.namespace, step.name, step.certificate_for)
     assignments = []
     for index, password in enumerate(step.passwords):
         value = "echo p$(openssl rand -hex 16)"
         legacy_marker = password.former_if
         if legacy_marker is not None:
-            lookup = f"{kubectl} get {legacy_marker.kind.lower()} {legacy_marker.name} --ignore-not-found -o name"
+            marker = f"{legacy_marker.kind.lower()} {legacy_marker.name}"
+            lookup = kubectl(step.namespace, f"get {marker} --ignore-not-found -o name").for_context(context).render()
             value = f'[ -n "$({lookup})" ] && echo {shell.quoted(password.former)} || {value}'
         assignments.append(f"v{index}=$({value})")
     fields = ", ".join(f'"{password.key}": (env.v{index} | @base64)' for index, password in enumerate(step.passwords))
     new_secret = f'{{apiVersion: "v1", kind: "Secret", metadata: {{name: "{step.name}"}}}}'
     # keep an existing Secret's resource version, so that the replace fails instead of overwriting a concurrent change
     program = f"(.[0] // {new_secret}) | .data = {{{fields}}} + (.data // {{}})"
-    read = f"{kubectl} get secret {step.name} --ignore-not-found -o json"
-    write = f'{kubectl} "$([ -n "$old" ] && echo replace || echo create)" -f -'
+    read = kubectl(step.namespace, f"get secret {step.name} --ignore-not-found -o json").for_context(context).render()
+    verb = '"$([ -n "$old" ] && echo replace || echo create)"'
+    write = kubectl(step.namespace, f"{verb} -f -").for_context(context).render()
     return f'old=$({read}) && printf %s "$old" | {" ".join(assignments)} jq -s {shell.quoted(program)} | {write}'
 
 
-def _build_certificate_command(kubectl: str, name: str, host: str) -> str:
+def _build_certificate_command(context: str, namespace: str | None, name: str, host: str) -> str:
     """Return a command that creates a Secret with a self-signed certificate unless it exists.
 
     The key never touches the disk.
@@ -251,18 +256,21 @@ def _build_certificate_command(kubectl: str, name: str, host: str) -> str:
     )
     fields = '"tls.key": (env.v0 | @base64), "tls.crt": (env.v1 | @base64)'
     secret = shell.quoted(f'{{apiVersion: "v1", kind: "Secret", metadata: {{name: "{name}"}}, data: {{{fields}}}}}')
-    create = f'v0="$v0" v1="$v1" jq -n {secret} | {kubectl} create -f -'
-    return f'{kubectl} get secret {name} > /dev/null 2>&1 || ({key} && v1=$(echo "$v0" | {request}) && {create})'
+    read = kubectl(namespace, f"get secret {name}").for_context(context).render()
+    write = kubectl(namespace, "create -f -").for_context(context).render()
+    create = f'v0="$v0" v1="$v1" jq -n {secret} | {write}'
+    return f'{read} > /dev/null 2>&1 || ({key} && v1=$(echo "$v0" | {request}) && {create})'
 
 
-def _build_secret_command(kubectl: str, name: str, values: Sequence[object], fields: str) -> str:
+def _build_secret_command(context: str, namespace: str | None, name: str, values: Sequence[object], fields: str) -> str:
     """Return a command that creates a Secret from JSON on stdin.
 
     The values are not passed as arguments, because those are visible to all users of the machine.
     """
     exports = " ".join(f"v{i}={_quote_value(value)}" for i, value in enumerate(values))
     secret_text = f'{{apiVersion: "v1", kind: "Secret", metadata: {{name: "{name}"}}, data: {{{fields}}}}}'
-    return f"{exports} jq -n {shell.quoted(secret_text)} | {kubectl} apply -f -"
+    apply = kubectl(namespace, "apply -f -").for_context(context)
+    return f"{exports} jq -n {shell.quoted(secret_text)} | {apply.render()}"
 
 
 def _quote_value(value: object) -> str:

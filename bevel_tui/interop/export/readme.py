@@ -10,10 +10,10 @@ from bevel_tui.interop.export.manual_steps import find_holds, list_manual_handof
 from bevel_tui.interop.export.releases import ExportPlan, ExportTarget, list_values_to_fill_in, release_folder
 from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.platforms.registry import node_keys, platform
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.gateways.node_ports import describe_forwarding
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import AddressStep, DnsStep, HandoffStep, KeysStep
-from bevel_tui.text.shell import kubectl
 
 TITLES = {"flux": "Flux", "argocd": "Argo CD", "helmfile": "helmfile"}
 
@@ -68,10 +68,10 @@ def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
     """Return the text of README.md."""
     network = export_plan.network
     engine = target.engine
-    bootstrap = "\n".join(
-        f"    {kubectl(export_plan.context(c))} apply -f clusters/{c}/ -R   # or a Flux Kustomization for that folder"
-        for c in export_plan.clusters()
-    )
+    commands = [
+        kubectl(None, f"apply -f clusters/{c}/ -R").for_context(export_plan.context(c)) for c in export_plan.clusters()
+    ]
+    bootstrap = "\n".join(f"    {command.render()}   # or a Flux Kustomization for that folder" for command in commands)
     start = _START[engine].format(repository=target.repository, branch=target.branch, bootstrap=bootstrap)
     parts = [
         f"# {network.name} for {TITLES[engine]}\n",
@@ -127,11 +127,11 @@ def _explain_gateways(export_plan: ExportPlan, target: ExportTarget) -> list[str
         lines = ["    helmfile sync --selector part=gateway"]
     else:
         lines = [f"Commit this folder to {target.repository} (branch {target.branch}), then:\n"]
-        lines += [
-            f"    {kubectl(export_plan.context(cluster) if target.engine == 'flux' else None)} apply -f "
-            + " -f ".join(_list_gateway_files(export_plan, target.engine, cluster))
-            for cluster in dict.fromkeys(step.cluster for step in export_plan.gateways)
-        ]
+        for cluster in dict.fromkeys(step.cluster for step in export_plan.gateways):
+            files = " -f ".join(_list_gateway_files(export_plan, target.engine, cluster))
+            context = export_plan.context(cluster) if target.engine == "flux" else None
+            command = kubectl(None, f"apply -f {files}").for_context(context)
+            lines.append(f"    {command.render()}")
     return ["## Gateways\n", *lines, ""]
 
 
@@ -203,7 +203,8 @@ def _explain_commands(export_plan: ExportPlan, target: ExportTarget) -> list[str
     lines = ["helmfile reads secret values from the environment when it runs. First, set the variables and run:\n"]
     for cluster in export_plan.clusters():
         for space in prerequisites.build_namespaces(export_plan, cluster):
-            lines.append(f"    {kubectl(export_plan.context(cluster))} create namespace {space['metadata']['name']}")
+            create = kubectl(None, f"create namespace {space['metadata']['name']}")
+            lines.append(f"    {create.for_context(export_plan.context(cluster)).render()}")
     return [*lines, *(command for command in commands if "bevel-tui-values-" not in command), ""]
 
 
@@ -243,8 +244,9 @@ def _explain_node_keys(export_plan: ExportPlan, keys_steps: list[KeysStep], stor
         folder = f"keys/{step.cluster}-{step.name}"
         lines.append(f"    {node_keys(step.keys).TOOL} --outputPath {folder}")
         if store is None:
-            create = f"{kubectl(export_plan.context(step.cluster), step.namespace)} create secret generic"
-            lines.append(f"    (cd {folder}/*/member0 && {create} {step.name} {files})")
+            create = kubectl(step.namespace, f"create secret generic {step.name} {files}")
+            command = create.for_context(export_plan.context(step.cluster))
+            lines.append(f"    (cd {folder}/*/member0 && {command.render()})")
     if store is not None:
         lines += [
             f"\nAdd the file contents to the store behind `{store}`, as properties with these names "

@@ -12,6 +12,7 @@ from typing import TypeGuard
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.steps import (
     ClusterFact,
     HandoffStep,
@@ -192,32 +193,33 @@ def list_values_to_fill_in(export_plan: ExportPlan) -> Iterator[tuple[ReleaseSte
     for step in export_plan.releases:
         for gap in export_values(step)[1]:
             if isinstance(gap.value, ClusterFact):
-                kubectl = shell.kubectl(export_plan.context(gap.value.cluster or step.cluster))
-                yield step, gap.dotted, f"{kubectl} {_build_fact_lookup(gap.value)}"
+                context = export_plan.context(gap.value.cluster or step.cluster)
+                yield step, gap.dotted, _build_fact_lookup(context, gap.value)
             elif isinstance(gap.value, ObjectValue):
-                kubectl = shell.kubectl(export_plan.context(step.cluster), gap.value.ref.namespace)
-                yield step, gap.dotted, f"{kubectl} {_build_value_lookup(gap.value)}"
+                yield step, gap.dotted, _build_value_lookup(export_plan.context(step.cluster), gap.value)
 
 
-def _build_value_lookup(value: ObjectValue) -> str:
-    """Return kubectl arguments that print only this value, because the same Secret may also hold private keys."""
+def _build_value_lookup(context: str, value: ObjectValue) -> str:
+    """Return a command that prints only this value, because the same Secret may also hold private keys."""
     selection = f".data[{json.dumps(value.key)}]"
     if value.ref.kind == "Secret":
         selection += " | @base64d"
     if value.field:
         selection += f" | fromjson | .{value.field}"
-    return f"get {value.ref.kind.lower()} {value.ref.name} -o json | jq -r {shell.quoted(selection)}  # as {value.form}"
+    get = kubectl(value.ref.namespace, f"get {value.ref.kind.lower()} {value.ref.name} -o json").for_context(context)
+    return f"{get.render()} | jq -r {shell.quoted(selection)}  # as {value.form}"
 
 
-def _build_fact_lookup(fact: ClusterFact) -> str:
+def _build_fact_lookup(context: str, fact: ClusterFact) -> str:
     match fact.what:
+        case "provisioner" | "parameters" if fact.storage_class:
+            words, comment = f"get storageclass {fact.storage_class} -o yaml", f"  # {fact.what}"
         case "provisioner" | "parameters":
-            if fact.storage_class:
-                return f"get storageclass {fact.storage_class} -o yaml  # {fact.what}"
-            return f"get storageclass -o yaml  # {fact.what} of the default class"
+            words, comment = "get storageclass -o yaml", f"  # {fact.what} of the default class"
         case "server":
-            return "config view --minify -o jsonpath='{.clusters[0].cluster.server}'"
+            words, comment = "config view --minify -o jsonpath='{.clusters[0].cluster.server}'", ""
         case "node-address":
-            return "get nodes -o wide"
+            words, comment = "get nodes -o wide", ""
         case _:
-            return "get services -A  # EXTERNAL-IP of the gateway"
+            words, comment = "get services -A", "  # EXTERNAL-IP of the gateway"
+    return kubectl(None, words).for_context(context).render() + comment

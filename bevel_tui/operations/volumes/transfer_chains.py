@@ -35,10 +35,10 @@ from bevel_tui.plan.decide.volumes.planned_pods import find_planned_pod
 from bevel_tui.plan.decide.volumes.pull_secrets import list_pull_secrets
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.platforms.common.chain_files import ChainFiles, ChainPosition
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.text.shell import kubectl
 
 _NO_BLOCKS = ChainPosition()
 #: the factor by which the same files may need more space in another file system
@@ -154,11 +154,11 @@ async def _has_room_for_both(pod: VolumePod, target: StoredCopy, size: int, old_
     old_size = await pod.measure_files(target.claim, old_paths) if old_paths else 0
     if free + old_size >= size:
         return False
+    command = kubectl(pod.namespace, f"edit pvc {target.claim}").for_context(pod.access.context)
     raise BevelError(
         Code.STEP_FAILED,
         f"The volume of {target.name} has room for {decimal(free + old_size)}, but the newer blocks need {decimal(size)}.",
-        remedy=f"Raise spec.resources.requests.storage, and deploy again: {kubectl(pod.access.context, pod.namespace)} "
-        f"edit pvc {target.claim}",
+        remedy=f"Raise spec.resources.requests.storage, and deploy again: {command.render()}",
     )
 
 

@@ -27,12 +27,13 @@ from bevel_tui.operations.object_parts import SCHEDULING, select_fields
 from bevel_tui.operations.volumes.gzip_reader import GzipReader
 from bevel_tui.plan.pod_settings import apply_to_job, has_restricted_pods
 from bevel_tui.reachability.probe_pod.job import ROLE
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import MutableObject, Object, PodSpec
 from bevel_tui.records.steps import SecretStep
 from bevel_tui.tasks import run_tasks
-from bevel_tui.text.shell import kubectl, read_script
+from bevel_tui.text.shell import read_script
 
 ROLE_COPY = "volume-copy"
 CONTAINER = "copy"
@@ -222,10 +223,11 @@ def _explain_failure(access: ConnectedCluster, namespace: str) -> Iterator[None]
     try:
         yield
     except (JobFailed, CommandFailed) as failure:
+        command = kubectl(namespace, "get pods,events").for_context(access.context)
         raise BevelError(
             Code.STEP_FAILED,
             f"The pod that copies the volumes in {namespace} in cluster {access.name} failed: {failure}",
-            remedy=f"For details, run: {kubectl(access.context, namespace)} get pods,events",
+            remedy=f"For details, run: {command.render()}",
         ) from None
     except StreamCut as cut:
         raise BevelError(

@@ -23,11 +23,12 @@ from bevel_tui.plan.removal_order import step_object
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.labels import NETWORK, STOPPED, UNFINISHED, is_ours
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 #: the `CheckResult.code` for each refused action; any other action is reported as a loss
 _CODES = {
@@ -143,7 +144,8 @@ def _list_unfinished_uses(running: ObservedState, use: Effect, claims: Iterable[
     sets = running.list(use.cluster, "apps/v1", "StatefulSet", use.namespace, labels=STOPPED)
     stopped = " ".join(f"statefulset/{node.name}" for node in map(Workload, sets) if node.replicas == 0)
     if stopped:
-        command = f"{kubectl(running.clusters[use.cluster].context, use.namespace)} scale --replicas=1 {stopped}"
+        scale = kubectl(use.namespace, f"scale --replicas=1 {stopped}")
+        command = scale.for_context(running.clusters[use.cluster].context).render()
         yield replace(use, action="use-unfinished", subject=stopped, words={"command": command})
 
 

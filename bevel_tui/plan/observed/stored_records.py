@@ -18,6 +18,7 @@ from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed import cluster_identities, fingerprints
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, NETWORK, PART_OF, RESTORED, object_name
 from bevel_tui.records.network_record import FIRST_DEPLOYMENT, UNFINISHED, founding_name
@@ -264,12 +265,12 @@ def find_applied_network(name: str, histories: Collection[StoredHistory]) -> Net
 def describe_unreadable(name: str, error: Exception) -> BevelError:
     """Return the error for records that this version cannot read."""
     details = error.details if isinstance(error, BevelError) else ()
+    command = kubectl(HOME, f"get configmap {object_name(name)} {founding_ref(name).name} -o yaml").for_context(None)
     return BevelError(
         Code.STEP_FAILED,
         f"The recorded state of network {name} cannot be read: {error}",
         details=details,
-        remedy=f"A newer version of bevel-tui may have written this state. To inspect it, run: kubectl -n {HOME} get configmap {object_name(name)} "
-        f"{founding_ref(name).name} -o yaml",
+        remedy=f"A newer version of bevel-tui may have written this state. To inspect it, run: {command.render()}",
     )
 
 

@@ -14,10 +14,11 @@ from bevel_tui.reachability.dns import terraform
 from bevel_tui.reachability.dns.record_sets import RecordSet, list_record_sets, list_zones
 from bevel_tui.reachability.dns.zone_changes import NameContent, is_done, list_changes
 from bevel_tui.reachability.dns_records import is_in_domain, zone_line
+from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import DnsChange, DnsWaiting
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 Form = Literal["table", "zone", "route53", "azure", "gcp", "digitalocean", "external-dns", "nsupdate", "terraform"]
 FORMS: tuple[Form, ...] = get_args(Form)
@@ -223,7 +224,6 @@ def render_annotation(
     annotations have changed in the meantime.
     """
     namespace, _, name = (service or '"$NAMESPACE"/"$GATEWAY_SERVICE"').rpartition("/")
-    start = f"{kubectl(context)} -n {namespace}"
     names = [change.name for change in _drop_unknown_domains(changes)]
     additions = []
     patch = []
@@ -237,11 +237,12 @@ def render_annotation(
             additions.append(quoted(f"{annotation}={value}"))
         else:
             patch += [{"op": "test", "path": path, "value": text}, {"op": "replace", "path": path, "value": value}]
-    commands = [f"{start} annotate service {name} {' '.join(additions)}"] if additions else []
+    edits = [("annotate", "service", name, *additions)] if additions else []
     if patch:
-        commands.append(
-            f"{start} patch service {name} --type json --patch {quoted(json.dumps(patch, separators=(',', ':')))}"
-        )
+        document = quoted(json.dumps(patch, separators=(",", ":")))
+        edits.append(("patch", "service", name, "--type", "json", "--patch", document))
+    # the namespace is an argument, because it can be a shell variable, which must not be quoted
+    commands = [ShellCommand("kubectl", ("-n", namespace, *edit)).for_context(context).render() for edit in edits]
     return "\n".join(commands) or (f"# Service {service} already has these names" if names else "")
 
 

@@ -15,10 +15,10 @@ from textual.widget import Widget
 
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.key_bindings import NO_KEY
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import clean
-from bevel_tui.text.shell import kubectl
 from bevel_tui.ui.activity import activity, show_activity, start_activity
 from bevel_tui.ui.base import FILTER, BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import extend_run, offer_actions
@@ -180,10 +180,12 @@ class SourceScreen(BaseScreen):
         """
         name, namespace = self.where() or ("", None)
         cluster = self.source.snapshot.cluster(name) if self.source.snapshot is not None else None
-        command = kubectl(cluster.context if cluster else None, namespace)
+        context = cluster.context if cluster else None
+        get_pods = kubectl(namespace, "get pods").for_context(context)
         try:
             with self.app.suspend():
-                print(f"\nkubectl for this selection: {command} get pods\nType exit to return to the dashboard.\n")  # noqa: T201
+                print(f"\nkubectl for this selection: {get_pods.render()}\nType exit to return to the dashboard.\n")  # noqa: T201
                 subprocess.run([os.environ.get("SHELL") or "/bin/sh"], check=False)
         except SuspendNotSupported:
+            command = kubectl(namespace, "").for_context(context).render()
             self.notify(f"This terminal cannot open a shell. In another terminal, run: {command}", severity="warning")

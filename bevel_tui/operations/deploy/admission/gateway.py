@@ -18,6 +18,7 @@ from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each, collect_each
 from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, is_ip, is_private, is_publishable
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.gateways import listeners
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAYS
 from bevel_tui.records.gateways.route_needs import RouteNeed, choose_kind
@@ -26,7 +27,7 @@ from bevel_tui.records.objects import NAMESPACE_LABEL, JsonView, KubeObject, Kub
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 _CODE = "GW-REFUSED"
 _CONFLICT = "GW-CONFLICT"
@@ -65,7 +66,8 @@ def check_shared_gateway(
         gateway = running.get(cluster.name, ObjectRef(GATEWAY_API, "Gateway", existing.name, existing.namespace))
         if gateway is not None:
             return _SharedGateway(running, cluster, KubeObject(gateway), needs, namespaces).list_problems()
-        remedy = f"Set clusters[].existing_gateway to a Gateway listed by: {kubectl(running.clusters[cluster.name].context)} get gateways -A"
+        command = kubectl(None, "get gateways -A").for_context(running.clusters[cluster.name].context)
+        remedy = f"Set clusters[].existing_gateway to a Gateway listed by: {command.render()}"
         return [Problem(f"Gateway {existing.namespace}/{existing.name} does not exist", remedy, code=_CODE)]
     return []
 
@@ -279,10 +281,11 @@ class _SharedGateway:
         added = listeners.find_admitting_labels(self.gateway, need, labels)
         if not added:
             return ""
-        start = kubectl(self._context)
-        command = f"{start} label namespace {need.namespace} {' '.join(quoted(f'{k}={v}') for k, v in added.items())}"
+        assignments = " ".join(quoted(f"{key}={value}") for key, value in added.items())
+        label = kubectl(None, f"label namespace {need.namespace} {assignments}")
         if self.running.namespace(self.cluster.name, need.namespace).manifest is None:
-            command = f"{start} create namespace {need.namespace} && {command}"
+            label = kubectl(None, f"create namespace {need.namespace}").and_then(label)
+        command = label.for_context(self._context).render()
         return f"If the Gateway's owner agrees, label the namespace to match the listener's selector:\n{command}\n"
 
     def _advise_namespace(self, need: RouteNeed) -> str:
@@ -316,6 +319,6 @@ class _SharedGateway:
         return f"{cautions}Ask the Gateway's owner to add the listeners:\n{self._format_patch_command(patch)}\n"
 
     def _format_patch_command(self, patch: Sequence[Object]) -> str:
-        start = kubectl(self._context, self.gateway.namespace)
         text = quoted(json.dumps(patch, separators=(",", ":")))
-        return f"{start} patch gateways.gateway.networking.k8s.io {self.gateway.name} --type json --patch {text}"
+        words = f"patch gateways.gateway.networking.k8s.io {self.gateway.name} --type json --patch {text}"
+        return kubectl(self.gateway.namespace, words).for_context(self._context).render()

@@ -18,11 +18,12 @@ from bevel_tui.diagnosis.messages.admission_refusals import find_refusal
 from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, Question, pair_each
 from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.labels import HOME, MANAGED_BY, network_labels
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import NamespaceStep, ReleaseStep, Step
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 _KEY = r"\w(?:[\w./-]*\w)?"
 #: The ways Kyverno, the Gatekeeper library and custom policies name a missing key: a path, a quoted list or a word.
@@ -132,7 +133,7 @@ def format_create_command(context: str, trials: Iterable[NamespaceDryRun], messa
         for part, keys in required.items():
             item["metadata"][part] |= dict.fromkeys(keys, "VALUE")
     document = json.dumps({"apiVersion": "v1", "kind": "List", "items": items}, separators=(",", ":"))
-    return f"echo {quoted(document)} | {kubectl(context)} create -f -"
+    return ShellCommand("echo", (quoted(document),), pipe=kubectl(None, "create -f -")).for_context(context).render()
 
 
 def _list_keys(message: str, part: str) -> list[str]:

@@ -19,11 +19,12 @@ from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, Question, apply_to_each, pair_each
 from bevel_tui.plan.planned_claims import PlannedClaim, list_claim_refs, list_planned_claims
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.text.quantities import quantity
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 _FIELDS = "`pods.volume`, `pods.database_volume` or `pods.size`"
 
@@ -138,7 +139,7 @@ def _check_expansion(running: ObservedState, cluster: str, planned: PlannedClaim
         return None
     remedy = f"Keep the current size in the preset ({_FIELDS})."
     if is_chart_class or "must support resize" in refusal:
-        start = kubectl(running.clusters[cluster].context)
-        command = f"{start} patch storageclass {name} -p {quoted(json.dumps(ALLOW_EXPANSION))}"
+        allow = kubectl(None, f"patch storageclass {name} -p {quoted(json.dumps(ALLOW_EXPANSION))}")
+        command = allow.for_context(running.clusters[cluster].context).render()
         remedy += f" If the storage driver can expand volumes, the cluster's administrator can instead run: {command}"
     return f"claim {planned.ref.namespace}/{planned.ref.name} cannot grow to {planned.size}: {refusal}", remedy

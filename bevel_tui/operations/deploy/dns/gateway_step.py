@@ -12,12 +12,13 @@ from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.rules.load_balancers import describe_tls_termination
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.events import AddressKnown
 from bevel_tui.records.gateways.gateway_service import convert_to_service
 from bevel_tui.records.gateways.node_ports import describe_forwarding, list_machines
 from bevel_tui.records.objects import KubeService, Object
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 #: Seconds to wait for missing ports after the Service has an address.
 PORT_TIMEOUT_SECONDS = 30.0
@@ -100,9 +101,10 @@ def _advise_ports(context: str, step: AddressStep, missing: tuple[int, ...]) -> 
         {"op": "add", "path": "/spec/ports/-", "value": {"name": f"tcp-{port}", "port": port}} for port in missing
     ]
     patch = quoted(json.dumps(additions, separators=(",", ":")))
+    command = kubectl(step.service.namespace, f"patch service {step.service.name} --type json --patch {patch}")
     return (
         "Open the missing ports in any firewalls, and add them to the gateway's own configuration. Or add them to the Service: "
-        f"{kubectl(context, step.service.namespace)} patch service {step.service.name} --type json --patch {patch}"
+        f"{command.for_context(context).render()}"
     )
 
 

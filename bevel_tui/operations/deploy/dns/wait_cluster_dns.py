@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.decide.decision import pair_releases
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import kubectl
 
 if TYPE_CHECKING:
     from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
@@ -111,10 +111,11 @@ def _give_up(ctx: RunContext, step: ReleaseStep, missing: list[str], *, failed: 
         f"Pods in cluster {step.cluster} cannot resolve {join_names(missing, most=1)}. "
         f"Release {step.release} looks up its peers only when it starts, so it would never find them."
     )
+    words = f"run dns-test --rm -i --restart=Never --image={ctx.network.probe_image} -- getent hosts {missing[0]}"
+    command = kubectl(step.namespace, words).for_context(access.context)
     remedy = (
         "Configure the cluster's DNS to resolve the domain, then run the same command again. To test name resolution, run: "
-        f"{kubectl(access.context, step.namespace)} run dns-test --rm -i --restart=Never "
-        f"--image={ctx.network.probe_image} -- getent hosts {missing[0]}"
+        f"{command.render()}"
     )
     if failed:
         raise BevelError(Code.STEP_FAILED, text, remedy=remedy)

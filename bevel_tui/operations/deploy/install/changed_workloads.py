@@ -19,11 +19,11 @@ from bevel_tui.kubernetes_objects.comparison import (
 from bevel_tui.operations.deploy.install.helm_field_manager import migrate_field_manager
 from bevel_tui.plan.decide.steps.manual_changes import KINDS, find_object, is_compared, locate_object
 from bevel_tui.platforms.common.pod_policy import qualify_image
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import MutableObject, Object, Pod, Workload
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
-from bevel_tui.text.shell import kubectl
 
 #: The maximum number of attempts to update an object that is being changed concurrently.
 _ATTEMPTS = 10
@@ -163,12 +163,12 @@ async def _refuse_downgrade(client: ClusterClient, pair: _ObjectPair, *, is_manu
                 Code.STEP_FAILED, f"{comparison} in that revision. {reason}", remedy="Keep the newer version."
             )
         version = _VERSION.sub(r"\g<version>", live_image)
-        set_image = f"set image {ref.kind.lower()}/{ref.name} {planned.name}={planned_image}"
+        set_image = kubectl(ref.namespace, f"set image {ref.kind.lower()}/{ref.name} {planned.name}={planned_image}")
         raise BevelError(
             Code.STEP_FAILED,
             f"{comparison} in the plan. The image was set manually. {reason}",
             remedy=f'Set platform.version: "{version}" in the preset, then run the same command again. If you know that the data is compatible with '
-            f"the older version, run: {kubectl(client.context, ref.namespace)} {set_image}",
+            f"the older version, run: {set_image.for_context(client.context).render()}",
         )
 
 

@@ -23,11 +23,11 @@ from bevel_tui.plan.decide.repair_table import Repair, select_records_to_delete
 from bevel_tui.plan.observed.observed_state import pair_each
 from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.text.shell import kubectl
 
 #: The immutable fields in a Job's spec.
 _IMMUTABLE_JOB_FIELDS = ("template", "completions", "selector", "completionMode")
@@ -172,11 +172,11 @@ def refuse_immutable_changes(
     installed = _select_kind("StatefulSet", old_objects)
     wanted = _select_kind("StatefulSet", new_objects)
     for name, change in immutable_changes(names, installed, wanted).items():
+        command = kubectl(step.namespace, f"delete statefulset {name} --cascade=orphan").for_context(context)
         raise BevelError(
             Code.FIXED_FIELD,
             f"Immutable fields in StatefulSet {step.namespace}/{name} would change: {change}.",
             remedy="Restore the previous values in the preset (usually clusters[].storage). "
             "To apply the change anyway, without affecting pods or volumes, run "
-            f"{kubectl(context, step.namespace)} delete statefulset {name} "
-            "--cascade=orphan, then run the same command again. Existing volumes keep their class.",
+            f"{command.render()}, then run the same command again. Existing volumes keep their class.",
         )

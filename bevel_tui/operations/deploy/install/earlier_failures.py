@@ -22,12 +22,12 @@ from bevel_tui.operations.deploy.install.outdated_pods import (
     is_backing_off,
 )
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeEvent, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.text.shell import kubectl
 
 #: Seconds to wait for the watch to report a recreated object.
 _WATCH_TIMEOUT_SECONDS = 30.0
@@ -99,11 +99,12 @@ class EarlierFailures:
                 return
             if error.status != 403:
                 raise
+            command = kubectl(namespace, f"delete pod {name}").for_context(access.context)
             raise BevelError(
                 Code.STEP_FAILED,
                 f"Pod {namespace}/{name} uses an outdated template from StatefulSet {stateful_set} and never became ready. "
                 "Kubernetes will not replace it, and you do not have permission to delete it.",
-                remedy=f"Ask someone with this permission to run: {kubectl(access.context, namespace)} delete pod {name}",
+                remedy=f"Ask someone with this permission to run: {command.render()}",
             ) from None
         if is_deleted:
             self._report(

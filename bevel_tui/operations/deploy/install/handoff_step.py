@@ -20,13 +20,13 @@ from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.plan.ownership import senders
 from bevel_tui.plan.private_material_filter import Material, extract, recode_data
 from bevel_tui.plan.step_queries import find_producer, list_private_keys
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import HandoffMoved
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ReleaseStep
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import kubectl
 
 #: The maximum number of log lines to search for a handoff value.
 _LOG_LINES = 500
@@ -111,12 +111,12 @@ async def _get_material(ctx: RunContext, step: HandoffStep) -> tuple[Material, s
         if target is not None and await ctx.clusters[step.target_cluster].client.get(target) is not None:
             text = f"{step.source.kind} {step.source.name} was deleted, but its recipient already has the material"
             return Result("unchanged", text)
+        command = kubectl(step.source.namespace, "get jobs,pods").for_context(ctx.access(step).context)
         raise BevelError(
             Code.STEP_FAILED,
             f"{step.source.kind} {step.source.namespace}/{step.source.name} does not exist in cluster {step.cluster}, "
             f"although the release that creates it is ready.",
-            remedy=f"Check the Job that creates the object: {kubectl(ctx.access(step).context, step.source.namespace)} "
-            "get jobs,pods",
+            remedy=f"Check the Job that creates the object: {command.render()}",
         )
     return extract(step, source, private), _describe_location(step.cluster, step.source)
 
@@ -160,12 +160,12 @@ async def _read_from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) 
     lines = await access.client.logs(namespace, pod, log.container, tail=_LOG_LINES)
     source = _find_in_log(step, log, lines)
     if source is None:
+        command = kubectl(namespace, f"logs {pod} -c {log.container}").for_context(access.context)
         raise BevelError(
             Code.STEP_FAILED,
             f"Container {log.container} of pod {namespace}/{pod} has not logged the value that {step.id} needs"
             + ("." if lines else ": its log is empty or was deleted."),
-            remedy=f"Read the log: {kubectl(access.context, namespace)} logs {pod} "
-            f"-c {log.container}. To have the value logged again, delete the pod.",
+            remedy=f"Read the log: {command.render()}. To have the value logged again, delete the pod.",
         )
     return extract(step, source), f"log of {step.cluster}/{namespace}/{pod}"
 

@@ -17,9 +17,9 @@ from bevel_tui.operations.deploy.install.object_steps import build_secret, repla
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.platforms.registry import node_keys
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.steps import KeysStep, ObjectRef, Password, PasswordsStep
-from bevel_tui.text.shell import kubectl
 
 #: The lifetime is long because every new certificate has to be distributed to clients.
 CERTIFICATE_DAYS = 3650
@@ -57,11 +57,12 @@ def _check_existing_keys(step: KeysStep, data: Mapping[str, str], context: str) 
     missing_keys = sorted(key for key in node_keys(step.keys).NAMES if not data.get(key))
     if not missing_keys:
         return Result("unchanged")
+    command = kubectl(step.namespace, f"delete secret {step.name}").for_context(context)
     return Result.failed(
         f"Secret {step.namespace}/{step.name} exists but has no value for {', '.join(missing_keys)}. Bevel's hook leaves "
         f"the Secret incomplete when it generates the keys itself.",
         f"If the node is installed, uninstall it. Then delete the Secret "
-        f"({kubectl(context, step.namespace)} delete secret {step.name}) and run the same command again.",
+        f"({command.render()}) and run the same command again.",
     )
 
 

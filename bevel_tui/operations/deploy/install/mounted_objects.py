@@ -26,9 +26,9 @@ from bevel_tui.plan.decide.steps.lost_objects import (
 )
 from bevel_tui.plan.observed.mounted_objects import MountedObject
 from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.text.shell import kubectl
 
 
 async def create_deleted(ctx: RunContext, step: ReleaseStep) -> None:
@@ -112,10 +112,10 @@ async def _read_file(client: ClusterClient, copy: MountedObject, path: str) -> b
 
 def _unreadable_error(access: ConnectedCluster, copy: MountedObject, reason: str) -> BevelError:
     key, path = next(iter(copy.paths.items()))
+    read = kubectl(copy.ref.namespace, f"exec {copy.pod} -c {copy.container} -- cat {path}").for_context(access.context)
     return BevelError(
         Code.STEP_FAILED,
         f"{copy.ref.kind} {copy.ref.namespace}/{copy.ref.name} was deleted. Pod {copy.pod} still has its files, but they "
         f"cannot be read: {reason}",
-        remedy=f"Save each file before you restart the pod: (umask 077; {kubectl(access.context, copy.ref.namespace)} "
-        f"exec {copy.pod} -c {copy.container} -- cat {path} > {key})",
+        remedy=f"Save each file before you restart the pod: (umask 077; {read.render()} > {key})",
     )

@@ -9,11 +9,11 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.labels import is_ours, network_labels
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import KeysStep, NamespaceStep, ObjectRef, SecretStep
-from bevel_tui.text.shell import kubectl
 
 _TOO_LATE = Problem(
     "The nodes restarted too late for this rule change to take effect.",
@@ -74,6 +74,6 @@ async def create_namespace(ctx: RunContext, step: NamespaceStep) -> Result:
         condition.message.rstrip(".") for condition in namespace.conditions if condition.is_true and condition.message
     ]
     why = f": {'; '.join(reasons)}" if reasons else ""
-    command = f"{kubectl(ctx.access(step).context)} get namespace {name} -o yaml"
+    command = kubectl(None, f"get namespace {name} -o yaml").for_context(ctx.access(step).context).render()
     remedy = f"Wait until the namespace is deleted. If this takes too long, find out why: {command}"
     return Result.failed(f"Namespace {name} is being deleted{why}.", remedy)

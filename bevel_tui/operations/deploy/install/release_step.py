@@ -34,10 +34,10 @@ from bevel_tui.plan.decide.repair_table import TABLE, hooks_of
 from bevel_tui.plan.observed.node_roles import find_consensus_container, find_endorser, list_consensus_sets
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.tasks import run_tasks
-from bevel_tui.text.shell import helm
 
 #: Helm's hook timeout is this many seconds shorter than the time left for the step.
 _TIMEOUT_MARGIN_SECONDS = 10.0
@@ -191,10 +191,11 @@ def _describe_refusal(ctx: RunContext, step: ReleaseStep, decision: Decision) ->
     message = f"bevel-tui will not change release {step.namespace}/{step.release}: {decision.cause}."
     if decision.repair is not TABLE["unknown", "none"]:
         return Result.failed(message, "Change the preset as shown, then run the same command again.")
+    command = ShellCommand("helm", ("status", step.release), step.namespace).for_context(context)
     return Result.failed(
         message,
         "After ten minutes, bevel-tui treats a pending operation as interrupted. "
-        f"Check the release status: {helm(context, step.namespace)} status {step.release}",
+        f"Check the release status: {command.render()}",
     )
 
 

@@ -14,11 +14,11 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.decision import OrderersWithLostBlocks
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.text.shell import kubectl
 
 #: How long a restarted node may take to rejoin consensus.
 _REJOIN_TIMEOUT_SECONDS = 300.0
@@ -80,8 +80,9 @@ async def _restart_node(ctx: RunContext, step: ReleaseStep, other_node: ReleaseS
     try:
         await ctx.cancel.unless_stopped(wait_until_working(node, _REJOIN_TIMEOUT_SECONDS, previous_uids))
     except BevelError:
+        command = kubectl(node.namespace, f"logs {pod_names[0]}").for_context(node.access.context)
         return Result.failed(
             f"{node.name} has not participated in consensus since it restarted, so {names} cannot rejoin",
-            f"Find the cause, then deploy again: {kubectl(node.access.context, node.namespace)} logs {pod_names[0]}",
+            f"Find the cause, then deploy again: {command.render()}",
         )
     return Result("cancelled", f"stopped while {node.name} was restarting") if ctx.cancel.stopping.is_set() else None

@@ -24,13 +24,13 @@ from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.errors import Code
 from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import kubectl
 
 #: Seconds between queries for the latest blocks, and between reads of a Job that is being rerun.
 _BLOCK_POLL_SECONDS = 2.0
@@ -185,7 +185,7 @@ def _describe_stalled_sync(ctx: RunContext, wait: LedgerWait, lagging: Sequence[
     verdict = wait.verdict
     holder_ids = {copy.node.id for copy in verdict.copies if copy not in lagging and not copy.is_returning}
     restarts = [
-        f"{kubectl(ctx.access(node).context, node.namespace)} delete pod {ref.name}-0"
+        kubectl(node.namespace, f"delete pod {ref.name}-0").for_context(ctx.access(node).context).render()
         for node in select_releases(ctx.plan.steps)
         if node.managed and node.id in holder_ids
         for ref in list_consensus_sets(node)
@@ -233,7 +233,8 @@ async def _rerun_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str]) 
             if state == "ready":
                 break
             if state == "failed":
-                command = f"{kubectl(ctx.access(step).context, step.namespace)} logs job/{name} --all-containers"
+                logs = kubectl(step.namespace, f"logs job/{name} --all-containers")
+                command = logs.for_context(ctx.access(step).context).render()
                 return Result.failed(
                     f"Job {name} failed when it was rerun", f"Find the cause, then deploy again: {command}"
                 )

@@ -23,14 +23,13 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.operations.deploy.run.wait_for_nodes import list_needed_backlogs, list_needed_nodes, report_progress
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.records.commands import CommandAccess
+from bevel_tui.records.commands import CommandAccess, kubectl
 from bevel_tui.records.events import FindingRaised, ResourceChanged
 from bevel_tui.records.findings import Finding, FindingDraft, list_causes
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.tasks import run_tasks
-from bevel_tui.text.shell import kubectl
 
 #: Seconds to collect changes before checking the objects again.
 _DEBOUNCE = 0.05
@@ -323,6 +322,8 @@ class ReleaseWait:
         ):
             return None
         ref = missing_products[0]
+        logs = kubectl(self.step.namespace, "logs -l job-name --all-containers --prefix")
+        command = logs.for_context(self.ctx.access(self.step).context)
         return Finding(
             code="JOB-NO-RESULT",
             cluster=self.step.cluster,
@@ -331,8 +332,7 @@ class ReleaseWait:
             name=ref.name,
             cause=f"Release {self.step.release} finished without creating {ref.kind} {ref.name}.",
             evidence=tuple(f"{missing_ref.kind} {missing_ref.name} is missing" for missing_ref in missing_products),
-            remedy=f"Check the logs of the release's Jobs: {kubectl(self.ctx.access(self.step).context, self.step.namespace)} "
-            "logs -l job-name --all-containers --prefix",
+            remedy=f"Check the logs of the release's Jobs: {command.render()}",
             terminal=True,
         )
 

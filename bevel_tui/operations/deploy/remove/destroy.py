@@ -46,6 +46,7 @@ from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer
 from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.step_queries import locate_release, put_needs_first
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
 from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, US, is_ours
@@ -53,7 +54,6 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 from bevel_tui.tasks import gather_all
-from bevel_tui.text.shell import kubectl
 
 _HOOK_TIMEOUT = 120
 _RETRY = "Run the same command again. It skips objects that have already been removed."
@@ -141,9 +141,10 @@ class Removal:
             )
             if is_gone or self.cancel.stopping.is_set():
                 return
+        command = kubectl(claim.namespace, f"describe pvc {claim.name}").for_context(access.context)
         text = (
             f"Kubernetes has not confirmed the deletion of volume claim {claim.name}. To see which pod still uses it, run: "
-            f"{kubectl(access.context, claim.namespace)} describe pvc {claim.name}"
+            f"{command.render()}"
         )
         self.run.emit(Notice(level="warning", cluster=cluster, text=text, code="claim-stays"))
 

@@ -47,11 +47,12 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import nodes, releases
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 #: roles whose nodes are not identified by their keys to other nodes
 _REPLACEABLE = frozenset({"member", "peer"})
@@ -252,8 +253,8 @@ def _list_replaced_authority(
     if not single_losses.has_key_changed(proposal, organization, secret):
         return []
     cluster = proposal.running.clusters[organization.cluster]
-    command = kubectl(cluster.context, lost.namespace, kubeconfig=cluster.kubeconfig)
-    lost = replace(lost, words={**lost.words, "secret": secret, "kubectl": command})
+    command = kubectl(lost.namespace, f"delete secret {secret}").for_context(cluster.context, cluster.kubeconfig)
+    lost = replace(lost, words={**lost.words, "secret": secret, "command": command.render()})
     return [_offer_to_continue(lost, "authority-replaced", secret)]
 
 

@@ -31,12 +31,13 @@ from bevel_tui.plan.removal_order import cluster_of, removal_order
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id, namespace_id
 from bevel_tui.reachability.dns.external_dns import ExternalDnsController, find_controllers
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import LAST_COPY_DELETED, Notice
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, Step
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 _SNAPSHOT_API = "snapshot.storage.k8s.io/v1"
 #: the ``--allow-destructive`` value with which the user confirms that no external-dns will delete the live DNS records
@@ -259,12 +260,13 @@ def _refuse_route_watchers(controllers: Sequence[ExternalDnsController], running
         reads_routes = set(controller.option("source")) - {"service", "crd", "node", "pod"}
         if reads_routes and controller.first_option("policy", "sync") == "sync":
             observed = running.clusters[cluster]
-            command = kubectl(observed.context, controller.namespace, kubeconfig=observed.kubeconfig)
+            edit = kubectl(controller.namespace, f"edit deployment {controller.name}")
+            command = edit.for_context(observed.context, observed.kubeconfig).render()
             raise BevelError(
                 Code.DESTRUCTIVE,
                 f"external-dns {controller.full_name} would delete the DNS records of the routes that this command "
                 "removes. Nothing was changed.",
-                remedy=f"Uninstall it, or run it with --policy=upsert-only: {command} edit deployment {controller.name}",
+                remedy=f"Uninstall it, or run it with --policy=upsert-only: {command}",
             )
 
 

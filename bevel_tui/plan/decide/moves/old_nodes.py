@@ -13,13 +13,14 @@ from bevel_tui.plan.decide.moves.placement_rules import describe_cluster_problem
 from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState, collect_each
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.site_search import TIMEOUT_SECONDS, SearchedSite, SiteContents
+from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Pod, Workload
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 #: the ``--allow-destructive`` value with which the user confirms that the old nodes are down and will stay down
 OLD_NODES = "old-nodes"
@@ -92,20 +93,19 @@ def list_scaled_up(cluster: str, site: NetworkSite, workloads: Sequence[Workload
     commands = []
     for namespace in dict.fromkeys(workload.namespace for workload in workloads):
         inside = [workload for workload in workloads if workload.namespace == namespace]
-        prefix = kubectl(site.context, namespace, kubeconfig=site.kubeconfig)
         scaled_up = [workload.name for workload in inside if workload.replicas]
         if scaled_up:
-            commands.append(f"{prefix} scale --replicas=0 statefulset {' '.join(scaled_up)}")
+            commands.append(kubectl(namespace, f"scale --replicas=0 statefulset {' '.join(scaled_up)}"))
         # the next backup starts the nodes that an interrupted backup has stopped
         paused = [workload.name for workload in inside if STOPPED in workload.labels]
         if paused:
-            commands.append(f"{prefix} label statefulset {' '.join(paused)} {STOPPED}-")
+            commands.append(kubectl(namespace, f"label statefulset {' '.join(paused)} {STOPPED}-"))
         nodes += [f"{namespace}/{name}" for name in dict.fromkeys((*scaled_up, *paused))]
     if not nodes:
         return []
     problem = f"Nodes of network {site.network} are still running in context {quoted(site.context)}."
     reason = f"these nodes have the network's keys, and are running or can start again: {join_names(nodes, most=6)}"
-    remedy = f"Two nodes must never run with the same keys. Stop the old ones: {' && '.join(commands)}"
+    remedy = f"Two nodes must never run with the same keys. Stop the old ones: {_join_commands(site, commands)}"
     return [describe_cluster_problem(cluster, problem, reason, remedy)]
 
 
@@ -120,14 +120,17 @@ def _list_remaining_pods(
         names = [name for name in names if name.rpartition("-")[0] not in foreign_names]
         if names:
             remaining += [f"{view.name}/{name}" for name in names]
-            prefix = kubectl(site.context, view.name, kubeconfig=site.kubeconfig)
-            commands.append(f"{prefix} delete pod --ignore-not-found --timeout=2m {' '.join(names)}")
+            commands.append(kubectl(view.name, f"delete pod --ignore-not-found --timeout=2m {' '.join(names)}"))
     if not remaining:
         return []
     problem = f"Nodes of network {site.network} still have pods in context {quoted(site.context)}."
     reason = f"these pods may still be running with the network's keys: {join_names(remaining, most=6)}"
     remedy = (
-        f"Wait until the pods are gone: {' && '.join(commands)}\n"
+        f"Wait until the pods are gone: {_join_commands(site, commands)}\n"
         f"If they remain because their Kubernetes nodes are dead, and will stay dead, add: --allow-destructive {OLD_NODES}"
     )
     return [describe_cluster_problem(views[0].cluster, problem, reason, remedy, OLD_NODES)]
+
+
+def _join_commands(site: NetworkSite, commands: list[ShellCommand]) -> str:
+    return " && ".join(command.for_context(site.context, site.kubeconfig).render() for command in commands)

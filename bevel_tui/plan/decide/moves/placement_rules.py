@@ -13,11 +13,12 @@ from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.network_record import founding_name
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 
 class _Explanation(NamedTuple):
@@ -60,7 +61,7 @@ _CLEANED_UP = _Explanation(
     _EXPLANATIONS[Standing.RETIRED].problem,
     "Use the context of the new cluster. To move back, restore a new backup into this one, then deploy "
     "(docs/reference/moving.md).\nTo use this cluster for something else under the name {network}, delete the record of "
-    "the move: {kubectl} delete configmap {record}",
+    "the move: {delete_record}",
 )
 #: a deployment turns clusters with these standings into members
 _ADOPTABLE = (Standing.COPY, Standing.UNCONFIRMED, Standing.DROPPED)
@@ -72,14 +73,14 @@ def describe_outsider(outsider: SiteStanding, sites: Iterable[NetworkSite] = ())
     `sites` is searched for the context of the actual member.
     """
     site = outsider.site
+    delete_record = kubectl(HOME, f"delete configmap {founding_name(site.network)}")
     words = {
         "network": site.network,
         "context": quoted(site.context),
         "assignment": quoted(f"{site.cluster}={site.context}"),
         "kubeconfig": f" --kubeconfig {quoted(site.kubeconfig)}" if site.kubeconfig else "",
-        "kubectl": kubectl(site.context, HOME, kubeconfig=site.kubeconfig),
+        "delete_record": delete_record.for_context(site.context, site.kubeconfig).render(),
         "cleanup": format_cleanup_command(site),
-        "record": founding_name(site.network),
     }
     explanation = _CLEANED_UP if site.history.is_cleaned_up else _EXPLANATIONS[outsider.standing]
     problem, remedy = (text.format(cluster=site.cluster, **words) for text in explanation)

@@ -26,11 +26,10 @@ from bevel_tui.plan.observed.stored_records import read_backup_time
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.commands import CommandAccess, bevel_tui_command
+from bevel_tui.records.commands import CommandAccess, bevel_tui_command, kubectl
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import kubectl
 
 
 def list_additions_to_forks(proposal: Proposal) -> list[Effect]:
@@ -151,7 +150,7 @@ def _describe_resumption(
         "repairing that node, delete its claims first"
     )
     effect = _describe_addition(proposal, nodes, fork)
-    prefix = kubectl(proposal.running.clusters[diverged.cluster].context, diverged.namespace)
-    start = f"{prefix} scale statefulset {list_ledger_sets(step)[0].name} --replicas=1"
-    wait = f"{prefix} rollout status statefulset {list_ledger_sets(step)[0].name}"
-    return replace(effect, words={"remedy": f"{start} && {wait} && {effect.words['remedy']}"})
+    start = kubectl(diverged.namespace, f"scale statefulset {list_ledger_sets(step)[0].name} --replicas=1")
+    wait = kubectl(diverged.namespace, f"rollout status statefulset {list_ledger_sets(step)[0].name}")
+    command = start.and_then(wait).for_context(proposal.running.clusters[diverged.cluster].context)
+    return replace(effect, words={"remedy": f"{command.render()} && {effect.words['remedy']}"})

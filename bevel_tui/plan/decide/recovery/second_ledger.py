@@ -12,10 +12,11 @@ from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.stored_records import find_applied_network
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 #: the ``--allow-destructive`` value that permits starting a node with a volume that may lack the newest data
 OLDER_VOLUME = "older-volume"
@@ -251,7 +252,8 @@ def _is_unread_backup(copy: LedgerCopy) -> bool:
 def _format_deletion(proposal: Proposal, step: ReleaseStep) -> str:
     cluster = proposal.running.clusters[step.cluster]
     claims = " ".join(ref.name for ref in proposal.running.claims_of(step))
-    return f"\n  {kubectl(cluster.context, step.namespace, kubeconfig=cluster.kubeconfig)} delete pvc {claims}"
+    command = kubectl(step.namespace, f"delete pvc {claims}").for_context(cluster.context, cluster.kubeconfig)
+    return f"\n  {command.render()}"
 
 
 def _format_save_commands(proposal: Proposal, step: ReleaseStep) -> str:
@@ -260,9 +262,9 @@ def _format_save_commands(proposal: Proposal, step: ReleaseStep) -> str:
     cluster = running.clusters[step.cluster]
     workloads = running.namespace(step.cluster, step.namespace).stateful_sets
     names = [one.name for one in workloads if one.replicas and one.ref in list_ledger_sets(step)]
-    prefix = kubectl(cluster.context, step.namespace, kubeconfig=cluster.kubeconfig)
+    stops = [kubectl(step.namespace, f"scale statefulset {name} --replicas=0") for name in names]
     kubeconfig = f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else ""
-    commands = [f"{prefix} scale statefulset {name} --replicas=0" for name in names]
+    commands = [stop.for_context(cluster.context, cluster.kubeconfig).render() for stop in stops]
     commands.append(
         f"bevel-tui backup {proposal.network.name} --context {quoted(cluster.context)}{kubeconfig} --as {step.organization} "
         f"--release {step.release} --volumes copy --folder saved --to PUBLIC-KEY"

@@ -11,11 +11,11 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.peer_lists import PeerListDrift
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import ALLOWLIST_DIFFERS, make_effect
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import kubectl
 
 
 def find_peer_list_drift(proposal: Proposal, step: ReleaseStep) -> PeerListDrift:
@@ -44,10 +44,11 @@ def warn_about_unknown_peers(proposal: Proposal) -> Proposal:
         if not drift.unknown:
             continue
         cluster = proposal.running.clusters[step.cluster]
-        command = kubectl(cluster.context, step.namespace, kubeconfig=cluster.kubeconfig)
+        edit = kubectl(step.namespace, f"edit configmap {drift.config_map}")
+        command = edit.for_context(cluster.context, cluster.kubeconfig).render()
         text = (
             f"the allowlist of {step.organization} admits nodes that are not in the preset: "
-            f"{join_names(drift.unknown, most=4)}. To remove them: {command} edit configmap {drift.config_map}"
+            f"{join_names(drift.unknown, most=4)}. To remove them: {command}"
         )
         effects.append(make_effect(ALLOWLIST_DIFFERS, str(step.organization), text, "warning"))
     return replace(proposal, effects=(*proposal.effects, *effects))

@@ -10,10 +10,10 @@ from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common.module_protocols import Occasion
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import kubectl
 
 _ON_OWN_CHAIN = {
     "create": "these external nodes can copy the whole ledger and send transactions: {names}",
@@ -48,8 +48,10 @@ def _list_removal_commands(network: Network) -> Iterator[str]:
     edit = f'.data["static-nodes.json"] |= (fromjson | map(select(endswith("{MARK}") | not)) | tojson)'
     for organization in network.organizations:
         if organization.managed:
-            start = kubectl(network.cluster(organization.cluster).context, namespace_of(network, organization))
-            yield f"{start} get configmap besu-peers -o json | jq '{edit}' | {start} replace -f -"
+            namespace = namespace_of(network, organization)
+            write = ShellCommand("jq", (f"'{edit}'",), pipe=kubectl(namespace, "replace -f -"))
+            command = replace(kubectl(namespace, "get configmap besu-peers -o json"), pipe=write)
+            yield command.for_context(network.cluster(organization.cluster).context).render()
 
 
 def is_ledger_compared(recorded_state: PermanentFacts) -> bool:

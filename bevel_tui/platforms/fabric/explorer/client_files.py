@@ -23,10 +23,10 @@ from bevel_tui.platforms.fabric.queries.peer_gateway import (
     read_signer,
 )
 from bevel_tui.platforms.fabric.steps.release_builder import msp_id
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.contracts import ClientIdentity
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.text.shell import kubectl
 
 _PACKAGES = "@hyperledger/fabric-gateway@1 @hyperledger/fabric-protos@0.3 @grpc/grpc-js@1"
 RUN_CLIENT = f"npm install --prefix . {_PACKAGES} && node client.mjs"
@@ -106,10 +106,10 @@ def _describe_route(
     }
     if peer.target is None:
         cluster = network.cluster(organization.cluster)
-        command = kubectl(cluster.context, namespace_of(network, organization), kubeconfig=cluster.kubeconfig)
+        command = kubectl(namespace_of(network, organization), f"port-forward {get_peer_pod_name(peer)} {PEER_PORT}")
         settings |= {
             "address": f"127.0.0.1:{PEER_PORT}",
-            "portForward": f"{command} port-forward {get_peer_pod_name(peer)} {PEER_PORT}",
+            "portForward": command.for_context(cluster.context, cluster.kubeconfig).render(),
         }
     elif peer.target.dialer.routes:
         address, port = peer.target.dialer.route(peer.target.via, peer.target.port)

@@ -15,12 +15,12 @@ from typing import TYPE_CHECKING
 from bevel_tui.platforms.common import manifest_builders
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.text.shell import kubectl
 
 if TYPE_CHECKING:
     from eth_account.signers.local import LocalAccount
@@ -57,12 +57,13 @@ async def ensure_account(network: Network, access: ContractAccess, organization:
     address = KubeObject(record).data.get("address")
     while (account := await find_account(network, access, organization)) is None:
         if address:
-            delete_command = f"{kubectl(network.cluster(cluster).context, namespace, kubeconfig=network.cluster(cluster).kubeconfig)} delete configmap {SECRET}"
+            delete = kubectl(namespace, f"delete configmap {SECRET}")
+            command = delete.for_context(network.cluster(cluster).context, network.cluster(cluster).kubeconfig).render()
             raise BevelError(
                 Code.DESTRUCTIVE,
                 f"Secret {namespace}/{SECRET} is missing. It held the key of account {address}, which may own contracts.",
                 remedy=f"Restore the backup of {organization.name} (bevel-tui restore FILE --key KEY-FILE). If no backup "
-                f"has the key, abandon the account, so that the next transaction creates a new one: {delete_command}",
+                f"has the key, abandon the account, so that the next transaction creates a new one: {command}",
             )
         secret = {
             "apiVersion": "v1",
