@@ -16,7 +16,6 @@ from bevel_tui.platforms.ethereum.genesis_file import GenesisFile
 from bevel_tui.records.commands import CommandAccess, ShellCommand
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import SecretValue
-from bevel_tui.text.shell import helm, kubectl
 from tests.platforms.besu.partners import make_genesis
 
 
@@ -37,7 +36,9 @@ def test_a_replaced_file_is_not_overridden_by_its_embedded_copy(home):
 
 
 def test_printed_commands_name_a_kubeconfig_that_kubectl_and_helm_can_open(home):
-    commands = [tool("east", kubeconfig="~/my config") for tool in (kubectl, helm)]
+    commands = [
+        ShellCommand(tool, ("version",)).for_context("east", "~/my config").render() for tool in ("kubectl", "helm")
+    ]
     commands.append(ShellCommand("kubectl", ("get", "pods")).bind(CommandAccess("east", "~/my config")).render())
     assert {shlex.split(command)[2] for command in commands} == {str(home / "my config")}
 

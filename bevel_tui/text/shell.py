@@ -10,8 +10,6 @@ import re
 from functools import cache
 from pathlib import Path
 
-from bevel_tui.locations import expand_home, find_local_kubeconfig
-
 #: characters that need no quotes in POSIX shells and PowerShell
 _WORD = re.compile(r"[A-Za-z0-9_./:=+%-][A-Za-z0-9_./:=+%@-]*")
 #: a shell word, which may contain quoted spaces
@@ -53,24 +51,3 @@ def _escape_character(char: str) -> str:
     if char.isprintable() and char not in "'\\":
         return char
     return "".join(f"\\{byte:03o}" for byte in char.encode("utf-8", "surrogateescape"))
-
-
-def kubectl(context: str | None, namespace: str | None = None, *, kubeconfig: str | None = None) -> str:
-    """Return the start of a kubectl command for `context`, or for the current context if it is None."""
-    return _start_command("kubectl", "--context", context, namespace, kubeconfig)
-
-
-def helm(context: str | None, namespace: str | None = None, *, kubeconfig: str | None = None) -> str:
-    """Return the start of a helm command for `context`, or for the current context if it is None."""
-    return _start_command("helm", "--kube-context", context, namespace, kubeconfig)
-
-
-def _start_command(tool: str, flag: str, context: str | None, namespace: str | None, kubeconfig: str | None) -> str:
-    file = _expand_for_tool(kubeconfig) if kubeconfig else find_local_kubeconfig(context or "")
-    options = (("--kubeconfig", file), (flag, context), ("-n", namespace))
-    return " ".join([tool, *(f"{name} {quoted(value)}" for name, value in options if value)])
-
-
-def _expand_for_tool(path: str) -> str:
-    """Expand ``~``, because the shell does not do so in quotes, and neither do kubectl and Helm."""
-    return str(expand_home(path)) if path.startswith("~") else path

@@ -1,4 +1,4 @@
-"""A check's commands reach the right cluster, whether the result is live or stored."""
+"""Suggested commands reach the right cluster, whether a result is live or stored."""
 
 from __future__ import annotations
 
@@ -6,11 +6,12 @@ from typing import get_args
 
 import pytest
 
+from bevel_tui import locations
 from bevel_tui.reachability.protocols.streams import FailureKind
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.records.advised_record import parse_remedy
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.commands import CommandAccess, kubectl
+from bevel_tui.records.commands import CommandAccess, ShellCommand, kubectl
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.text.shell import quoted
 
@@ -60,3 +61,40 @@ def test_parsing_keeps_the_text(text):
 def test_a_restore_command_names_its_kubeconfig_once():
     text = "Run: bevel-tui restore FILE --key KEY-FILE --context east --kubeconfig /east"
     assert parse_remedy(text, None).bind(CommandAccess("east", "/east")).text == text
+
+
+@pytest.mark.parametrize(
+    ("context", "namespace", "expected"),
+    [
+        ("office east", "alpha", "kubectl --context 'office east' -n alpha get pods"),
+        (None, "alpha", "kubectl -n alpha get pods"),
+        (None, None, "kubectl get pods"),
+    ],
+)
+def test_kubectl_command_names_the_context_and_namespace_that_it_has(context, namespace, expected):
+    assert kubectl(namespace, "get pods").for_context(context).render() == expected
+
+
+def test_helm_command_names_its_kubeconfig_and_context():
+    command = ShellCommand("helm", ("list",)).for_context("east", "my files/config")
+    assert command.render() == "helm --kubeconfig 'my files/config' --kube-context east list"
+
+
+@pytest.mark.parametrize(
+    ("words", "expected"),
+    [
+        ("config get-contexts", "kubectl config get-contexts"),
+        ("config view --minify", "kubectl --context east config view --minify"),
+    ],
+)
+def test_config_command_names_the_context_only_if_its_output_depends_on_it(words, expected):
+    assert kubectl(None, words).for_context("east").render() == expected
+
+
+def test_kubeconfig_of_the_run_takes_precedence_over_that_of_a_local_cluster(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    local_file = locations.local_networks() / "trade" / locations.LOCAL_KUBECONFIG
+    local_file.parent.mkdir(parents=True)
+    local_file.touch()
+    command = kubectl(None, "version").for_context("local.trade.east", "/copy")
+    assert command.render() == "kubectl --kubeconfig /copy --context local.trade.east version"

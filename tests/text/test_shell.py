@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 import bevel_tui
-from bevel_tui.text.shell import helm, kubectl, quoted
+from bevel_tui.text.shell import quoted
 
 WORDS = (
     "east",
@@ -51,12 +51,6 @@ def test_a_quoted_word_can_be_printed(word: str) -> None:
 
 def test_words_without_meaning_to_a_shell_stay_plain() -> None:
     assert [quoted(word) for word in WORDS[:3]] == list(WORDS[:3])
-
-
-def test_commands_name_their_cluster() -> None:
-    assert kubectl("office east", "alpha") == "kubectl --context 'office east' -n alpha"
-    assert kubectl(None) == "kubectl"
-    assert helm("east", kubeconfig="my files/config") == "helm --kubeconfig 'my files/config' --kube-context east"
 
 
 def test_no_other_module_quotes_or_names_a_context_itself() -> None:

@@ -28,11 +28,11 @@ from bevel_tui.clusters.local.preset import use_local_clusters
 from bevel_tui.clusters.local_networks import LocalNetwork, locate_kubeconfig, read_local_network
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.operations.deploy.dns.gateway_step import assign_local_address
-from bevel_tui.records.commands import ShellCommand
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
-from bevel_tui.text.shell import kubectl, quoted
+from bevel_tui.text.shell import quoted
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
 
 pytestmark = pytest.mark.skipif(os.name == "nt", reason="the stand-ins are scripts")
@@ -113,12 +113,9 @@ async def test_new_clusters_are_reached_through_loopback_only(machine: Machine) 
     assert locate_kubeconfig(NAME).stat().st_mode & 0o077 == 0
     assert [context.name for context in contexts.read().contexts] == [cluster.context for cluster in network.clusters]
     command = f"kubectl --kubeconfig {quoted(locate_kubeconfig(NAME))} --context local.{NAME}.east"
-    assert (
-        kubectl(f"local.{NAME}.east")
-        == ShellCommand("kubectl", ()).for_context(f"local.{NAME}.east").render()
-        == command
-    )
-    assert kubectl("local.other.east") == "kubectl --context local.other.east"
+    version = kubectl(None, "version")
+    assert version.for_context(f"local.{NAME}.east").render() == f"{command} version"
+    assert version.for_context("local.other.east").render() == "kubectl --context local.other.east version"
     registry = containers[local.registry_container]
     assert "com.docker.network.driver.mtu=1400" in machine.read()["networks"][local.container_network]
     assert registry["published"] == f"127.0.0.1:{local.registry_port}:5000"
