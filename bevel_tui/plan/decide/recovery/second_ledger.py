@@ -1,4 +1,4 @@
-"""Turn the verdicts of the rules in `recovery` into refusals and warnings. gate_table.toml has the ways forward."""
+"""Turn the verdicts of the `start_rules` into refusals and warnings. gate_table.toml has the ways forward."""
 
 from __future__ import annotations
 
