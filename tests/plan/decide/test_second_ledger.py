@@ -1,4 +1,4 @@
-"""The facts that the rules in `recovery` get from the claims, the records and the nodes, and the refusals that follow."""
+"""The facts that the rules in `start_rules` get from the claims, the records and the nodes, and the refusals that follow."""
 
 from dataclasses import replace
 

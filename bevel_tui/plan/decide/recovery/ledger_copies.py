@@ -1,4 +1,4 @@
-"""Collect the facts for the rules in `recovery`: who votes on each channel, and which blocks each node holds.
+"""Collect the facts for the rules in `start_rules`: who votes on each channel, and which blocks each node holds.
 
 The claims show whether a node has lost data. Nodes and the ledger are only queried if such a node is about to start.
 """

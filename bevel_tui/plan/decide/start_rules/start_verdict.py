@@ -1,4 +1,4 @@
-"""What each node holds of a channel, and the verdict on starting its voters. The rules are in `recovery`."""
+"""What each node holds of a channel, and the verdict on starting its voters. The rules are `raft_rule` and `bft_rule`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Plan the steps that bring back nodes without their data, as the verdicts of the rules in `recovery` require.
+"""Plan the steps that bring back nodes without their data, as the verdicts of the rules in `start_rules` require.
 
 A stage delays the step that lets a voter take part. That is the voter's own release, except for an empty orderer, which
 does nothing until a Job joins it to the channel.

@@ -1,4 +1,4 @@
-"""Read Fabric's orderers, peers, channels and users from network.yaml. See `bevel_yaml_chaincodes` for chaincodes."""
+"""Read Fabric's orderers, peers, channels and users from network.yaml. See `import_chaincodes` for chaincodes."""
 
 from __future__ import annotations
 
