@@ -380,6 +380,9 @@ def report_jobs_without_result(snapshot: Snapshot) -> Iterator[FindingDraft]:
         creator = _find_creator(cluster, step, has_keys=has_keys)
         if creator is None:
             continue
+        # A release gets one finding. It is about a key that blocks deployments, if any, because other remedies deploy.
+        refusals = _map_refusals(snapshot, network.name, step)
+        missing.sort(key=lambda item: item.name not in refusals)
         for result in missing:
             if (network.name, result) not in reported and (creator.kind == "Job" or result.kind == "Secret"):
                 reported.add((network.name, result))
@@ -388,6 +391,15 @@ def report_jobs_without_result(snapshot: Snapshot) -> Iterator[FindingDraft]:
                 else:
                     yield _report_missing_result(step, creator, result)
                 break
+
+
+def _map_refusals(snapshot: Snapshot, network: str, step: SnapshotStep) -> dict[str, CheckResult]:
+    """Return the refusals for a step's organization by the name of the lost object, or by "" if they name none."""
+    refusals: dict[str, CheckResult] = {}
+    for refusal in list_deploy_refusals(snapshot, network):
+        if refusal.facts.get("organization") == step.organization:
+            refusals.setdefault(refusal.facts.get("object", ""), refusal)
+    return refusals
 
 
 def _find_creator(cluster: ClusterSnapshot, step: SnapshotStep, *, has_keys: bool) -> ClusterItem | None:
@@ -419,14 +431,12 @@ def _report_deleted_result(
 ) -> FindingDraft:
     """Create the JOB-RESULT-GONE finding, with the remedies that `deploy` would apply or suggest."""
     title = f"{result.kind} {result.name}"
-    refusals = list_deploy_refusals(snapshot, network)
-    own_refusals = [each for each in refusals if each.facts.get("organization") == step.organization]
     action = "run the Job again" if creator.kind == "Job" else "restart its pods"
     warning = f"Do not {action}, because doing so may generate a new key."
     command = bevel_tui_command(network)
     facts = Facts(deleted_object=result.name)
-    by_object = {each.facts.get("object", ""): each for each in reversed(own_refusals)}
-    refusal = by_object.get(result.name) or by_object.get("")  # one without an object is about the whole organization
+    refusals = _map_refusals(snapshot, network, step)
+    refusal = refusals.get(result.name) or refusals.get("")
     if refusal is not None:
         facts = replace(facts, refused_secret=refusal.facts.get("object", ""))
         remedy = f"{refusal.remedy} {warning}"
