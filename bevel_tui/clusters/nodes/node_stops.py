@@ -228,12 +228,12 @@ class NodeStops:
     async def wait_for_removal(self, node: LedgerNode, remaining: Sequence[Service]) -> AsyncIterator[StopReport]:
         """Yield progress reports until the node can be removed permanently, or raise BevelError on timeout.
 
-        `remaining` describes the services as they will be without the node.
+        `remaining` describes the services as they will be without the node. Those that the node was part of count as
+        the current ones from now on, so only call this once the run has changed the voters.
         """
         names = {service.name for service in self._list_services(node)}
         services = [service for service in remaining if service.name in names]
-        # The run has changed the voters by now. The former ones would look halted, and be watched for over a minute.
-        self._services = list(dict.fromkeys((*services, *self._services)))
+        self._make_current(services)  # the former voters would look halted, and be watched for over a minute
         read_quorums = partial(self._read_removal_quorums, node, services)
         async for report in self._wait(node, read_quorums, stop_rule.find_shortfall_after_removal, lambda: None):
             yield report
@@ -249,8 +249,12 @@ class NodeStops:
     def _list_services(self, node: LedgerNode) -> list[Service]:
         return [service for service in self._services if node in service.quorum.list_nodes()]
 
+    def _make_current(self, services: Sequence[Service]) -> None:
+        """Put `services` first. The former ones are kept, because other nodes that leave are still looked up in them."""
+        self._services = list(dict.fromkeys((*services, *self._services)))
+
     def _list_consensus_services(self) -> list[Service]:
-        """Return the current consensus service of each channel."""
+        """Return the current consensus service of each channel, which is the first one."""
         by_channel: dict[str, Service] = {}
         for service in self._services:
             if service.kind == "consensus":
