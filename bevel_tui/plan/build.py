@@ -190,11 +190,11 @@ def mark_existing_releases(network: Network, steps: Iterable[Step]) -> list[Step
     The endpoints of these releases are replaced with the ones that Bevel's upstream charts serve.
     """
     existing = {organization.name for organization in network.organizations if organization.state == "existing"}
-    adoption = platform(network.platform.type).adoption()
-    if not existing or adoption is None:
+    rules = platform(network.platform.type).existing_releases
+    if not existing or rules is None:
         return list(steps)
     return [
-        replace(step, decided=tuple(adoption.DECIDED.get(step.chart, ())), endpoints=adoption.endpoints(step))
+        replace(step, decided=tuple(rules.preset_values.get(step.chart, ())), endpoints=rules.list_endpoints(step))
         if isinstance(step, ReleaseStep) and step.organization in existing and step.release != monitoring_chart.RELEASE
         else step
         for step in steps

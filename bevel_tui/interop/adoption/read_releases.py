@@ -25,7 +25,7 @@ from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.installed_values import RevisionValues, merge_values, nest_value, running
 from bevel_tui.plan.observed.release_records import decode
 from bevel_tui.platforms.common.interop.adoption_records import AdoptedNamespace, InstalledRelease, natural_key
-from bevel_tui.platforms.common.module_protocols import Adoption
+from bevel_tui.platforms.common.platform import ExistingReleases
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import NETWORK
@@ -189,8 +189,8 @@ class _ClusterReader:
         release = application_release(application)
         if release is None or release.chart not in self._platforms or not self._is_wanted(release):
             return
-        adoption = platform(self._platforms[release.chart]).adoption()
-        self._releases.append(await _add_running_tags(self._client, release, adoption))
+        rules = platform(self._platforms[release.chart]).existing_releases
+        self._releases.append(await _add_running_tags(self._client, release, rules))
         files = values_files(application)
         if files:
             self._values_files[f"{self._context}/{release.namespace}/{release.name}"] = files
@@ -257,7 +257,7 @@ async def _is_in_cluster(client: ClusterClient, record: KubeObject) -> bool:
 
 
 async def _add_running_tags(
-    client: ClusterClient, release: RevisionValues, adoption: Adoption | None
+    client: ClusterClient, release: RevisionValues, rules: ExistingReleases | None
 ) -> RevisionValues:
     """Return the release with the running image tags as its default values.
 
@@ -273,7 +273,7 @@ async def _add_running_tags(
         chart_version=release.chart_version,
         values=release.given,
     )
-    paths = adoption.DECIDED.get(release.chart, ()) if adoption else ()
+    paths = rules.preset_values.get(release.chart, ()) if rules else ()
     defaults: dict[str, object] = {}
     tags = await evaluate_in_context(client, lambda now: running_tags(step, paths, partial(now.get, client.context)))
     for path, tag in tags.items():

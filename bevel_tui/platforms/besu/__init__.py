@@ -5,7 +5,7 @@ from __future__ import annotations
 from bevel_tui.platforms.besu.node_addresses import derive_address, find_keys
 from bevel_tui.platforms.besu.storage_format import read_storage_format
 from bevel_tui.platforms.besu.versions import choose_new_settings
-from bevel_tui.platforms.common.platform import DerivedConfigMaps, VoterCounts, share
+from bevel_tui.platforms.common.platform import DerivedConfigMaps, ExistingReleases, VoterCounts, share
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
 from bevel_tui.platforms.ethereum.shared_definition import (
     MODULES,
@@ -73,6 +73,7 @@ PLATFORM = describe_platform(
     read_storage_format=read_storage_format,
     only_in_volumes={"besu-node": ONLY_IN_NODE_VOLUMES},
     volumes={"besu-node": NODE_VOLUMES},
+    existing_releases=ExistingReleases(preset_values={"besu-node": ("image.besu.tag",)}),
     modules={
         **MODULES,
         "adoption": "bevel_tui.platforms.besu.interop.adoption",

@@ -439,16 +439,6 @@ class Adoption(Protocol):
     All methods are pure.
     """
 
-    #: chart -> dotted paths of the values that the preset controls in a running release
-    DECIDED: Mapping[str, Sequence[str]]
-    #: values that new nodes copy from the organization's running nodes, besides the account, cluster, Vault and pull
-    #: secret
-    COMMON: Sequence[str]
-
-    def endpoints(self, step: ReleaseStep) -> tuple[Endpoint, ...]:
-        """Return the endpoints of a release that uses Bevel's original chart, without bevel-tui's patches."""
-        ...
-
     def shared(self, place: AdoptedNamespace) -> frozenset[str]:
         """Return values, such as a genesis or a CA certificate, that identify the network to which a namespace belongs.
 

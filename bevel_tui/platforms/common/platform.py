@@ -55,7 +55,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.effects import Effect
     from bevel_tui.records.objects import PodSpec
     from bevel_tui.records.pods import PodDefaults
-    from bevel_tui.records.steps import Step
+    from bevel_tui.records.steps import Endpoint, ReleaseStep, Step
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,6 +89,17 @@ class DerivedConfigMaps(NamedTuple):
     """Maps a ConfigMap's name to the name of its source Secret, or to None if it is not derived."""
     data: Callable[[Mapping[str, bytes]], Mapping[str, str]]
     """Maps the Secret's data to the ConfigMap's data. Raises ValueError if the Secret is invalid."""
+
+
+class ExistingReleases(NamedTuple):
+    """Describes how to plan an organization with ``state: existing``, whose releases bevel-tui did not install."""
+
+    preset_values: Mapping[str, Sequence[str]] = {}
+    """Chart -> dotted paths of the values that the preset controls in a running release."""
+    copied_values: Sequence[str] = ()
+    """The values that new nodes copy from running ones, besides the account, cluster, Vault and pull secret."""
+    list_endpoints: Callable[[ReleaseStep], tuple[Endpoint, ...]] = lambda step: step.endpoints
+    """Returns the endpoints of a release that uses Bevel's original chart, without bevel-tui's patches."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -258,6 +269,8 @@ class Platform(PlatformNaming):
     """
     first_chart_versions: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
     """Chart -> the first version whose values a preset can describe. Earlier versions have the same chart name."""
+    existing_releases: ExistingReleases | None = None
+    """How to plan adopted releases. A platform with an `adoption` module needs this."""
     change_charts: Sequence[str] = field(default=())
     """Dotted names of the `ReleasePlanner` modules whose charts make changes to a running network."""
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.platform import ExistingReleases, Platform
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.corda.settings import Corda, CordaRoles
@@ -48,6 +48,10 @@ PLATFORM = Platform(
         "corda-node": (VolumeSize("storage.size", "fixed"), VolumeSize("storage.dbSize", "database")),
         "corda-network-service": (VolumeSize("storage.size", "fixed"),),
     },
+    existing_releases=ExistingReleases(
+        preset_values={"corda-node": ("image.corda.tag",)},
+        copied_values=("nodeConf.networkMapURL", "nodeConf.doormanURL"),
+    ),
     modules={
         "names": "bevel_tui.platforms.corda.names",
         "adoption": "bevel_tui.platforms.corda.interop.adoption",

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.platforms import corda
+from bevel_tui.platforms.common.platform import ExistingReleases
 from bevel_tui.platforms.corda.settings import CordaEnterprise
 
 PLATFORM = replace(
@@ -28,6 +29,10 @@ PLATFORM = replace(
     requests={},
     first_chart_versions={},
     volumes={"enterprise-node": corda.PLATFORM.volumes["corda-node"]},
+    existing_releases=ExistingReleases(
+        preset_values={"enterprise-node": ("image.node.tag",)},
+        copied_values=("nodeConf.networkMapURL", "nodeConf.doormanURL", "network.creds"),
+    ),
     modules={
         **corda.PLATFORM.modules,
         "adoption": "bevel_tui.platforms.corda_enterprise.interop.adoption",

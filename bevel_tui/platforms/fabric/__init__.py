@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from bevel_tui.platforms.common.platform import DerivedConfigMaps, Platform, VoterCounts
+from bevel_tui.platforms.common.platform import DerivedConfigMaps, ExistingReleases, Platform, VoterCounts
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.fabric.charts.pod_defaults import POD_DEFAULTS
@@ -18,6 +18,21 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
     from bevel_tui.records.effects import Effect
     from bevel_tui.records.network import Network, Organization
+
+#: The preset controls no values of a running release, because a network keeps the Fabric version it was created with.
+_EXISTING_RELEASES = ExistingReleases(
+    # enrolment settings and addresses, which are the same for all nodes of an organization
+    copied_values=(
+        "certs.orgData.caAddress",
+        "certs.orgData.caAdminUser",
+        "certs.orgData.caAdminPassword",
+        "certs.orgData.orgName",
+        "certs.orgData.componentSubject",
+        "orderer.localMspId",
+        "peer.localMspId",
+        "peer.ordererAddress",
+    )
+)
 
 
 def _derive_role_settings(organization: Organization) -> dict[str, str]:
@@ -165,6 +180,7 @@ PLATFORM = Platform(
         "fabric-orderernode": (VolumeSize("storage.size", "ledger"),),
         "fabric-peernode": (VolumeSize("storage.peer", "ledger"), VolumeSize("storage.couchdb", "database")),
     },
+    existing_releases=_EXISTING_RELEASES,
     modules={
         "names": "bevel_tui.platforms.fabric.names",
         "adoption": "bevel_tui.platforms.fabric.interop.adoption",

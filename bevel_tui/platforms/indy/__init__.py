@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from bevel_tui.platforms.common.platform import Platform, share
+from bevel_tui.platforms.common.platform import ExistingReleases, Platform, share
 from bevel_tui.platforms.common.quorums import build_consensus
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.indy.settings import Indy, IndyRoles, count_needed_stewards
@@ -52,6 +52,8 @@ PLATFORM = Platform(
     volumes={
         "indy-node": (VolumeSize("storage.data", "ledger"),),
     },
+    # The preset controls no values of a running release, because nodes may run versions that it does not support.
+    existing_releases=ExistingReleases(copied_values=("image.indyNode",)),
     modules={
         "names": "bevel_tui.platforms.indy.names",
         "adoption": "bevel_tui.platforms.indy.interop.adoption",

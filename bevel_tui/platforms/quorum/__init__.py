@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
+from dataclasses import replace
+from typing import TYPE_CHECKING
 
+from bevel_tui.platforms.common.platform import ExistingReleases
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum, QuorumRoles
 from bevel_tui.platforms.ethereum.shared_definition import (
     MODULES,
@@ -12,6 +15,9 @@ from bevel_tui.platforms.ethereum.shared_definition import (
     ONLY_IN_NODE_VOLUMES,
     describe_platform,
 )
+
+if TYPE_CHECKING:
+    from bevel_tui.records.steps import Endpoint, ReleaseStep
 
 #: in KiB [quorum: params/config.go, IsValid]
 _CODE_SIZE = range(24, 129)
@@ -26,6 +32,21 @@ def _find_genesis_problem(data: Mapping[str, str]) -> str | None:
         return None
     wrong = [size for size in sizes if size not in _CODE_SIZE]
     return f"its maximum code size is {wrong[0]}, but GoQuorum accepts only values from 24 to 128" if wrong else None
+
+
+def _list_upstream_endpoints(step: ReleaseStep) -> tuple[Endpoint, ...]:
+    """Return the endpoints of a release that uses Bevel's original chart.
+
+    The upstream chart has no working WebSocket route, and issues every Tessera certificate for the same name.
+    [quorum-node/templates/node-service.yaml, quorum-tlscert-gen/templates/job.yaml]
+    """
+    return tuple(
+        replace(endpoint, certificate_names=(*endpoint.certificate_names, f"tls.{endpoint.host.partition('.')[2]}"))
+        if endpoint.probe == "tessera"
+        else endpoint
+        for endpoint in step.endpoints
+        if endpoint.probe != "ws"
+    )
 
 
 PLATFORM = describe_platform(
@@ -45,6 +66,9 @@ PLATFORM = describe_platform(
     only_in_volumes={"quorum-node": ONLY_IN_NODE_VOLUMES},
     genesis_refusal=_find_genesis_problem,
     volumes={"quorum-node": NODE_VOLUMES},
+    existing_releases=ExistingReleases(
+        preset_values={"quorum-node": ("image.quorum.tag",)}, list_endpoints=_list_upstream_endpoints
+    ),
     modules={
         **MODULES,
         "adoption": "bevel_tui.platforms.quorum.interop.adoption",

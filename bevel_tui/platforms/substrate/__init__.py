@@ -6,7 +6,7 @@ import base64
 import json
 from collections.abc import Mapping
 
-from bevel_tui.platforms.common.platform import Platform, share
+from bevel_tui.platforms.common.platform import ExistingReleases, Platform, share
 from bevel_tui.platforms.common.quorums import build_consensus, list_access_services
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.substrate.settings import Substrate, SubstrateRoles, count_needed_validators
@@ -54,6 +54,9 @@ PLATFORM = Platform(
     volumes={
         "substrate-node": (VolumeSize("storage.size", "ledger"),),
     },
+    existing_releases=ExistingReleases(
+        preset_values={"substrate-node": ("image.tag",)}, copied_values=("proxy.provider", "proxy.external_url")
+    ),
     modules={
         "names": "bevel_tui.platforms.substrate.names",
         "adoption": "bevel_tui.platforms.substrate.interop.adoption",

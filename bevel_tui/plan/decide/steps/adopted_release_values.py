@@ -30,7 +30,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ReleaseStep
 
-#: paths of the values that a new release copies from an installed one in its namespace; `Adoption.COMMON` adds more
+#: paths of the values that a new release copies from an installed one in its namespace; `ExistingReleases` adds more
 _COMMON = ("global.serviceAccountName", "global.cluster", "global.vault", "image.pullSecret")
 #: values that the preset always controls if it sets them
 _PLACEMENT = "global.placement"
@@ -167,9 +167,9 @@ def with_values(step: ReleaseStep, installed: RevisionValues) -> ReleaseStep:
 def _with_common_values(proposal: Proposal, observed: ObservedClusterView, step: ReleaseStep) -> ReleaseStep:
     """Return the step for a new release, with the shared values copied from other releases in its namespace."""
     installed_values = _read_sibling_values(proposal, observed, step)
-    adoption = platform(proposal.network.platform.type).adoption()
+    rules = platform(proposal.network.platform.type).existing_releases
     values = dict(step.values)
-    for path in (*_COMMON, *(adoption.COMMON if adoption else ())):
+    for path in (*_COMMON, *(rules.copied_values if rules else ())):
         common = value(installed_values, path)
         if common is not None and _has_parent_value(step.values, path):
             values = merge_values(values, nest_value(path, common))

@@ -2,15 +2,10 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.interop.adoption_records import as_planned
 from bevel_tui.platforms.ethereum.interop.adoption import EthereumPlatform
 
 _CHAIN = EthereumPlatform("besu", first=1)
 
-DECIDED = {"besu-node": ("image.besu.tag",)}
-COMMON = ()
-
-endpoints = as_planned
 
 shared = _CHAIN.shared
 describe = _CHAIN.describe

@@ -13,7 +13,6 @@ from typing import Any
 
 from bevel_tui.platforms.common.chart_values import ValueReader
 from bevel_tui.platforms.folders import RECORDS
-from bevel_tui.records.steps import Endpoint, ReleaseStep
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -95,14 +94,6 @@ class Description:
     def with_settings(self, **settings: object) -> Description:
         """Return a copy with additional platform settings."""
         return replace(self, platform={**self.platform, **settings})
-
-
-def as_planned(step: ReleaseStep) -> tuple[Endpoint, ...]:
-    """Return the planned endpoints unchanged.
-
-    This implements `Adoption.endpoints` for platforms whose charts provide these endpoints without any patches.
-    """
-    return step.endpoints
 
 
 def natural_key(name: str) -> list[tuple[int, str]]:

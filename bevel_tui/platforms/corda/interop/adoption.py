@@ -12,18 +12,12 @@ from bevel_tui.platforms.common.interop.adoption_records import (
     AdoptedNamespace,
     Description,
     InstalledRelease,
-    as_planned,
     choose_version,
     list_installed,
     name_numbered,
     name_single,
     put_first,
 )
-
-DECIDED = {"corda-node": ("image.corda.tag",)}
-COMMON = ("nodeConf.networkMapURL", "nodeConf.doormanURL")
-
-endpoints = as_planned
 
 #: the format of a subject in a preset (`records.fields.Subject`)
 _SUBJECT = re.compile(r"[A-Za-z]+=[^,=]+(,[A-Za-z]+=[^,=]+)*")

@@ -7,16 +7,10 @@ from collections.abc import Sequence
 from bevel_tui.platforms.common.interop.adoption_records import (
     AdoptedNamespace,
     Description,
-    as_planned,
     list_installed,
 )
 from bevel_tui.platforms.corda.interop.adoption import CordaCharts
 from bevel_tui.platforms.corda.names import HTTPS_PORT
-
-DECIDED = {"enterprise-node": ("image.node.tag",)}
-COMMON = ("nodeConf.networkMapURL", "nodeConf.doormanURL", "network.creds")
-
-endpoints = as_planned
 
 _CHARTS = CordaCharts(
     node="enterprise-node",

@@ -11,7 +11,6 @@ from bevel_tui.platforms.common.interop.adoption_records import (
     AdoptedNamespace,
     Description,
     InstalledRelease,
-    as_planned,
     given_names,
     name_single,
     put_first,
@@ -21,22 +20,6 @@ from bevel_tui.platforms.fabric.charts.chart_facts import ORDERER_TLS, uses_chan
 from bevel_tui.platforms.fabric.names import join_name
 from bevel_tui.platforms.fabric.settings import DEFAULT_CHANNEL, FabricUser
 from bevel_tui.records.objects import JsonView
-
-#: empty, because a network keeps the Fabric version it was created with, and its nodes keep all other values
-DECIDED: Mapping[str, Sequence[str]] = {}
-#: enrolment settings and addresses, which are the same for all nodes of an organization
-COMMON = (
-    "certs.orgData.caAddress",
-    "certs.orgData.caAdminUser",
-    "certs.orgData.caAdminPassword",
-    "certs.orgData.orgName",
-    "certs.orgData.componentSubject",
-    "orderer.localMspId",
-    "peer.localMspId",
-    "peer.ordererAddress",
-)
-
-endpoints = as_planned
 
 _NODES = ("fabric-orderernode", "fabric-peernode")
 _CHAINCODE = re.compile(r"fabric-(external-)?chaincode")

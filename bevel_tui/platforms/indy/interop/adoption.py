@@ -11,7 +11,6 @@ from bevel_tui.platforms.common.interop.adoption_records import (
     AdoptedNamespace,
     Description,
     InstalledRelease,
-    as_planned,
     find_founder,
     list_installed,
     name_numbered,
@@ -20,12 +19,6 @@ from bevel_tui.platforms.common.interop.adoption_records import (
 )
 from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.platforms.indy.settings import Indy
-
-#: empty, because nodes may run versions that a preset does not support
-DECIDED: Mapping[str, Sequence[str]] = {}
-COMMON = ("image.indyNode",)
-
-endpoints = as_planned
 
 _IPV4 = re.compile(r"(\d{1,3}\.){3}\d{1,3}")
 

@@ -3,35 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 
 from bevel_tui.platforms.common.interop.adoption_records import AdoptedNamespace, Description
 from bevel_tui.platforms.ethereum.interop.adoption import EthereumPlatform
-from bevel_tui.records.steps import Endpoint, ReleaseStep
 
 _CHAIN = EthereumPlatform("quorum", first=0)
 #: the chart's default [quorum-node/values.yaml]
 _NETWORK_ID = 10
 
-DECIDED = {"quorum-node": ("image.quorum.tag",)}
-COMMON = ()
 
 shared = _CHAIN.shared
-
-
-def endpoints(step: ReleaseStep) -> tuple[Endpoint, ...]:
-    """Return the endpoints of an adopted release. See `Adoption.endpoints`.
-
-    The upstream chart has no working WebSocket route, and issues every Tessera certificate for the same name.
-    [quorum-node/templates/node-service.yaml, quorum-tlscert-gen/templates/job.yaml]
-    """
-    return tuple(
-        replace(endpoint, certificate_names=(*endpoint.certificate_names, f"tls.{endpoint.host.partition('.')[2]}"))
-        if endpoint.probe == "tessera"
-        else endpoint
-        for endpoint in step.endpoints
-        if endpoint.probe != "ws"
-    )
 
 
 def describe(places: Sequence[AdoptedNamespace]) -> Description:

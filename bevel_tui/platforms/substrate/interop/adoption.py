@@ -10,18 +10,12 @@ from bevel_tui.platforms.common.interop.adoption_records import (
     AdoptedNamespace,
     Description,
     InstalledRelease,
-    as_planned,
     choose_version,
     list_installed,
     name_numbered,
     name_single,
     put_first,
 )
-
-DECIDED = {"substrate-node": ("image.tag",)}
-COMMON = ("proxy.provider", "proxy.external_url")
-
-endpoints = as_planned
 
 
 def shared(place: AdoptedNamespace) -> frozenset[str]:
