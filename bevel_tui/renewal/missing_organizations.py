@@ -52,9 +52,9 @@ def require_all_clusters(network: Network, silent: Mapping[str, BevelError]) -> 
 
 def require_present_users(network: Network, silent: Mapping[str, BevelError], names: Collection[str]) -> None:
     """Raise BevelError if a name (``USER`` or ``ORGANIZATION/USER``) may mean a user in a silent cluster."""
-    renewal = platform(network.platform.type).renewal()
+    enrolment = platform(network.platform.type).enrolment()
     for one in network.organizations:
-        users = renewal.list_users(one) if renewal and one.managed and one.cluster in silent else ()
+        users = enrolment.list_users(one) if enrolment and one.managed and one.cluster in silent else ()
         for user in users:
             if user in names or f"{one.name}/{user}" in names:
                 error = silent[one.cluster]

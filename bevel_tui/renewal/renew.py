@@ -194,7 +194,7 @@ def _has_certificates(network: Network, wanted: RenewalScope) -> bool:
     Raises BevelError if new keys are requested on a platform that has no users.
     """
     record = platform(network.platform.type)
-    if wanted.new_keys and record.renewal() is None:
+    if wanted.new_keys and record.enrolment() is None:
         raise BevelError(Code.USAGE, f"{record.title} networks have no users whose keys bevel-tui can replace.")
     return record.certificates() is not None
 

@@ -11,8 +11,8 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.platforms.common.certificates.enrolment_records import (
     EnrolledIdentity,
+    EnrolmentModule,
     Identities,
-    RenewalModule,
     parse_certificate,
 )
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -40,7 +40,7 @@ class OrganizationCertificates:
     network: Network
     organization: Organization
     namespace: str
-    own: RenewalModule
+    own: EnrolmentModule
     known: Identities
     #: the lifetime of a new CA certificate. None means the same as the current certificate, which was never renewed
     ca_period: timedelta | None = None
@@ -99,7 +99,7 @@ def renewal_error(words: str, *details: str) -> BevelError:
     return BevelError(Code.STEP_FAILED, words, remedy=REMEDY, details=details)
 
 
-def read_identities(module: RenewalModule, secrets: Iterable[Object]) -> Identities:
+def read_identities(module: EnrolmentModule, secrets: Iterable[Object]) -> Identities:
     """Return the identities in a namespace's Secrets.
 
     `module` gets copies of the Secrets, because it erases the data that it reads.
@@ -109,7 +109,7 @@ def read_identities(module: RenewalModule, secrets: Iterable[Object]) -> Identit
 
 def read_organization(network: Network, organization: Organization, running: ObservedState) -> OrganizationCertificates:
     """Read an organization's certificates, with nothing marked as due yet. The platform must use CAs."""
-    module = cast("RenewalModule", platform(network.platform.type).renewal())
+    module = cast("EnrolmentModule", platform(network.platform.type).enrolment())
     namespace = namespace_of(network, organization)
     secrets = running.namespace(organization.cluster, namespace).secrets
     return OrganizationCertificates(network, organization, namespace, module, read_identities(module, secrets))
@@ -117,7 +117,7 @@ def read_organization(network: Network, organization: Organization, running: Obs
 
 def list_own_organizations(network: Network, running: ObservedState) -> list[OrganizationCertificates]:
     """Return the certificates of each of this operator's organizations that has a CA in an observed cluster."""
-    if platform(network.platform.type).renewal() is None:
+    if platform(network.platform.type).enrolment() is None:
         return []
     own = running.select_own(network)
     organizations = apply_to_each(lambda each: read_organization(network, each, running), own)

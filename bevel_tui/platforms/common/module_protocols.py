@@ -55,7 +55,7 @@ Part = Literal[
     "bevel_yaml",
     "checks",
     "certificates",
-    "renewal",
+    "enrolment",
     "adoption",
     "ledger_reader",
     "stored_chains",

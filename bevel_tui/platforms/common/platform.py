@@ -16,7 +16,7 @@ from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, Organ
 if TYPE_CHECKING:
     from types import ModuleType
 
-    from bevel_tui.platforms.common.certificates.enrolment_records import RenewalModule
+    from bevel_tui.platforms.common.certificates.enrolment_records import EnrolmentModule
     from bevel_tui.platforms.common.chain_files import StoredChains
     from bevel_tui.platforms.common.checks import Checks
     from bevel_tui.platforms.common.interop.network_yaml import BevelYaml
@@ -377,9 +377,9 @@ class Platform(PlatformNaming):
         """Return the `certificates` module, if the platform has one."""
         return cast("Certificates | None", self._load_optional("certificates"))
 
-    def renewal(self) -> RenewalModule | None:
-        """Return the `renewal` module, if `bevel-tui renew` supports the platform."""
-        return cast("RenewalModule | None", self._load_optional("renewal"))
+    def enrolment(self) -> EnrolmentModule | None:
+        """Return the `enrolment` module, if the platform's organizations have CAs that issue their certificates."""
+        return cast("EnrolmentModule | None", self._load_optional("enrolment"))
 
     def log_patterns(self) -> Sequence[LogPattern]:
         """Return the patterns for log lines that reveal the cause of a failure. The first one that matches is used."""

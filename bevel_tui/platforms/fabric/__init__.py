@@ -199,7 +199,7 @@ PLATFORM = Platform(
         "history": "bevel_tui.platforms.fabric.history",
         "changes": "bevel_tui.platforms.fabric.steps.network_changes",
         "early_starts": "bevel_tui.platforms.fabric.steps.early_starts",
-        "renewal": "bevel_tui.platforms.fabric.certificates.enrolment",
+        "enrolment": "bevel_tui.platforms.fabric.certificates.enrolment",
         "certificates": "bevel_tui.platforms.fabric.certificates.advice",
         "checks": "bevel_tui.platforms.fabric.health.checks",
         "ledger_reader": "bevel_tui.platforms.fabric.explorer.ledger_reader",

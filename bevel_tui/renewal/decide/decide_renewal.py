@@ -52,7 +52,7 @@ def list_due_renewals(proposal: Proposal, scope: RenewalScope) -> RenewalProposa
     """Return the renewals that are due in the managed organizations. Raises BevelError."""
     network = proposal.network
     running = proposal.running
-    if platform(network.platform.type).renewal() is not None:
+    if platform(network.platform.type).enrolment() is not None:
         return RenewalProposal(network, proposal.plan.steps, list_due_organizations(network, running, scope))
     secrets, unrenewable = find_due_secrets(network, running, scope)
     return RenewalProposal(network, proposal.plan.steps, secrets=tuple(secrets), unrenewable=tuple(unrenewable))

@@ -27,12 +27,12 @@ def check_ca_hostnames(proposal: Proposal, cluster: str, releases: Sequence[Plan
     attempted = find_applied_network(network.name, running.records.values())
     if attempted is None or attempted.platform.type != network.platform.type:
         return []
-    renewal = platform(network.platform.type).renewal()
-    if renewal is None:
+    enrolment = platform(network.platform.type).enrolment()
+    if enrolment is None:
         return []
-    former_hosts = {each.name: renewal.name_ca_host(attempted, each) for each in attempted.organizations}
+    former_hosts = {each.name: enrolment.name_ca_host(attempted, each) for each in attempted.organizations}
     for organization in proposal.own_organizations:
-        host = renewal.name_ca_host(network, organization)
+        host = enrolment.name_ca_host(network, organization)
         former_host = former_hosts.get(organization.name, host)
         if organization.cluster != cluster or host == former_host:
             continue

@@ -1,4 +1,4 @@
-"""Data types for renewing certificates with their existing keys, and the protocol for the platforms' `renewal` modules."""
+"""Data types for the certificates that an organization's CA issues, and the protocol for the `enrolment` modules."""
 
 from __future__ import annotations
 
@@ -322,8 +322,8 @@ class RevocationRequest:
     serials: Sequence[int] = ()
 
 
-class RenewalModule(Protocol):
-    """The `renewal` module, with the platform's functions for renewing certificates. All methods are pure."""
+class EnrolmentModule(Protocol):
+    """The `enrolment` module, with which `deploy` and `renew` issue and revoke certificates. All methods are pure."""
 
     #: the Secret with the CA's certificate
     CA_SECRET: str

@@ -1,4 +1,4 @@
-"""Fabric's `renewal` module, which renews node and administrator certificates while keeping their existing keys.
+"""Fabric's `enrolment` module, which issues new certificates for existing keys, and revokes certificates.
 
 A consenter is identified by its public key, so an orderer that keeps its key remains a consenter in every channel
 (hyperledger/fabric: orderer/common/cluster/connections.go).
@@ -23,7 +23,7 @@ from bevel_tui.platforms.fabric.names import fabric_roles, has_system_channel, r
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.records.network import Network, Organization
 
-#: the `RenewalModule` functions that are re-exported from other modules
+#: the `EnrolmentModule` functions that are re-exported from other modules
 __all__ = [
     "build_ledger_job",
     "build_renewal_job",

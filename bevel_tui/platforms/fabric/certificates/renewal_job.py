@@ -65,7 +65,7 @@ def read_results(lines: Iterable[str]) -> RenewalResults:
 
 
 def build_renewal_job(namespace: str, tasks: Sequence[Enrolment | RenewedNode], ca_host: str) -> ScriptJob:
-    """Build the Job that renews certificates and checks nodes. See `RenewalModule.build_renewal_job`."""
+    """Build the Job that renews certificates and checks nodes. See `EnrolmentModule.build_renewal_job`."""
     secrets = {task.secret for task in tasks if isinstance(task, Enrolment)}
     if any(isinstance(task, RenewedNode) and task.channels for task in tasks):
         secrets.add("admin-tls")
