@@ -73,12 +73,13 @@ def has_contracts(network: Network) -> bool:
     """Return whether bevel-tui supports contracts on the network's platform."""
     from bevel_tui.platforms.registry import platform
 
-    return "contracts" in platform(network.platform.type).modules
+    return "contracts" in platform(network.platform.type).explorer_modules
 
 
 def find_client_command(network: Network) -> str:
     """Return the shell command that runs the client from `bevel-tui connect`, or "" if the platform has no contracts."""
+    from bevel_tui.platforms.common.explorer.module_protocols import load_contracts
     from bevel_tui.platforms.registry import platform
 
-    module = platform(network.platform.type).contracts()
+    module = load_contracts(platform(network.platform.type))
     return "" if module is None else module.RUN_CLIENT

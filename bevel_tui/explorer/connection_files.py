@@ -11,13 +11,14 @@ from collections.abc import Mapping
 from bevel_tui.clusters.public_material import Place
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
+from bevel_tui.platforms.common.explorer.module_protocols import load_connection
 from bevel_tui.platforms.registry import platform
 from bevel_tui.text.yaml_documents import dump_document
 
 
 def find_places(network: Network, plan: Plan) -> tuple[Place, ...]:
     """Return the locations of the values that the connection files need, such as the CA certificates of TLS endpoints."""
-    module = platform(network.platform.type).connection()
+    module = load_connection(platform(network.platform.type))
     tokens = {(endpoint.cluster, *endpoint.token) for endpoint in plan.endpoints if endpoint.token is not None}
     return tuple(Place(*place, place in tokens) for place in module.wanted(network, plan.endpoints)) if module else ()
 
@@ -25,7 +26,7 @@ def find_places(network: Network, plan: Plan) -> tuple[Place, ...]:
 def render_files(network: Network, plan: Plan, texts: Mapping[Place, str]) -> dict[str, str]:
     """Return the contents of the connection files by file name."""
     record = platform(network.platform.type)
-    module = record.connection()
+    module = load_connection(record)
     contents: dict[str, str] = {}
     if module is not None:
         texts_by_key = {(place.cluster, place.ref, place.key): text for place, text in texts.items()}

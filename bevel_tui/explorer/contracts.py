@@ -19,7 +19,7 @@ from bevel_tui.network import load, rules
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.entry_points import deploy
-from bevel_tui.platforms.common.module_protocols import Contracts
+from bevel_tui.platforms.common.explorer.module_protocols import Contracts, load_contracts, load_tool_files
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.contracts import (
     ClientIdentity,
@@ -161,7 +161,7 @@ async def read_client_files(
 async def read_identity_files(network: Network, identity: ClientIdentity, kubeconfig: str | None) -> Mapping[str, str]:
     """Read the files with which the ledger's own tools act as `identity`, including its key. Raises BevelError."""
     kind = platform(network.platform.type)
-    module = kind.tool_files()
+    module = load_tool_files(kind)
     files: Mapping[str, str] = {}
     if module is not None:
         _require_own_organization(network, identity.organization)
@@ -174,13 +174,13 @@ async def read_identity_files(network: Network, identity: ClientIdentity, kubeco
 
 def list_partner_folders(network: Network) -> list[str]:
     """Return the folders that `read_partner_files` can provide."""
-    module = platform(network.platform.type).tool_files()
+    module = load_tool_files(platform(network.platform.type))
     return [] if module is None else list(module.list_partner_folders(network))
 
 
 async def read_partner_files(network: Network, folder: str, kubeconfig: str | None) -> Mapping[str, str]:
     """Read the public files that a partner needs in order to join. Raises BevelError."""
-    module = platform(network.platform.type).tool_files()
+    module = load_tool_files(platform(network.platform.type))
     if module is None:
         return {}
     async with _open_contracts(network, kubeconfig) as access:
@@ -190,7 +190,7 @@ async def read_partner_files(network: Network, folder: str, kubeconfig: str | No
 def _find_module(network: Network, request: ContractRequest) -> Contracts:
     """Return the platform's contracts module. Raises BevelError if there is none or it does not support the request."""
     kind = platform(network.platform.type)
-    module = kind.contracts()
+    module = load_contracts(kind)
     if module is None:
         remedy = "Use the ledger's own tools. `bevel-tui connect` writes the addresses that they need."
         raise BevelError(Code.USAGE, f"bevel-tui cannot deploy or call contracts on {kind.title}.", remedy=remedy)

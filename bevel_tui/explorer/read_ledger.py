@@ -16,7 +16,7 @@ from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.plan.decide.gateways.auto_domains import require_domains
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
-from bevel_tui.platforms.common.module_protocols import LedgerReader
+from bevel_tui.platforms.common.explorer.module_protocols import LedgerReader, load_ledger_reader
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
@@ -51,7 +51,7 @@ async def open_entry(
 
 def _find_reader(network: Network) -> LedgerReader:
     kind = platform(network.platform.type)
-    reader = kind.ledger_reader()
+    reader = load_ledger_reader(kind)
     if reader is None:
         remedy = "To test whether the ledger works, run `bevel-tui check`."
         raise BevelError(Code.USAGE, f"bevel-tui cannot read the {kind.title} ledger.", remedy=remedy)

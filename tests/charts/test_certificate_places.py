@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
+from bevel_tui.platforms.common.renewal.self_signed import load_self_signing
 from bevel_tui.platforms.registry import platform
 
 pytestmark = [
@@ -23,7 +24,7 @@ def text(path: str) -> str:
 
 @pytest.mark.parametrize(("ledger", "folder"), [("besu", "hyperledger-besu"), ("quorum", "quorum")])
 def test_tessera_reads_its_certificate_from_the_renewed_entry(ledger: str, folder: str) -> None:
-    network, known = api.load(f"{ledger}-one-cluster"), platform(ledger).certificates()
+    network, known = api.load(f"{ledger}-one-cluster"), load_self_signing(platform(ledger))
     own = known.self_signed(network, network.organizations[0], "tls-tls-certs") if known else None
     assert own is not None
     pod = text(f"{folder}/charts/{ledger}-tessera-node/templates/statefulset.yaml")
@@ -33,7 +34,7 @@ def test_tessera_reads_its_certificate_from_the_renewed_entry(ledger: str, folde
 
 def test_corda_keeps_its_certificates_in_the_renewed_entries() -> None:
     network = api.load("corda-two-clusters")
-    release, known = network.organizations[0].name, platform("corda").certificates()
+    release, known = network.organizations[0].name, load_self_signing(platform("corda"))
     assert known is not None
     tls = text("r3-corda/charts/corda-certs-gen/templates/job.yaml").replace("{{ .Release.Name }}", release)
     for secret in (f"{release}-tls-certs", "doorman-tls-certs", "nms-tls-certs"):

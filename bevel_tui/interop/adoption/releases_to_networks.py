@@ -25,7 +25,7 @@ from bevel_tui.platforms.common.interop.adoption_records import (
     Description,
     InstalledRelease,
 )
-from bevel_tui.platforms.common.module_protocols import Adoption
+from bevel_tui.platforms.common.interop.module_protocols import Adoption, load_adoption
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
@@ -123,7 +123,7 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
     places = running.places
     clusters = running.clusters
     record = platform(kind)
-    adoption = record.adoption()
+    adoption = load_adoption(record)
     if adoption is None:
         raise BevelError(
             Code.USAGE,
@@ -227,7 +227,7 @@ def running_networks(clusters: Sequence[ClusterContents]) -> tuple[RunningNetwor
             by_platform.setdefault(kind, []).extend(places)
     groups: list[RunningNetwork] = []
     for kind, places in by_platform.items():
-        adoption = platform(kind).adoption()
+        adoption = load_adoption(platform(kind))
         for group in _group_networks(adoption, places) if adoption else [places]:
             groups.append(RunningNetwork(kind, tuple(group), tuple(clusters)))
     if not groups:

@@ -9,6 +9,7 @@ from urllib.parse import urlsplit
 
 from bevel_tui.network.free_names import free_name, simplify_name
 from bevel_tui.platforms.common.image_registries import DOCKER_HUB_ALIASES
+from bevel_tui.platforms.common.interop.module_protocols import load_bevel_yaml
 from bevel_tui.platforms.common.interop.network_yaml import PLACEHOLDER, ImportedPlatform, YamlImport, YamlValue
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.pods import MIRROR_PATTERN
@@ -149,7 +150,7 @@ def find_mirror(reading: YamlImport) -> str | None:
     """Return network.docker.url as the value for `pods.mirror` if it is a private registry that mirrors Bevel's images."""
     url = reading.network.get("docker").text("url")
     location = url.rpartition("://")[2].rstrip("/")
-    has_own_images = PLATFORMS[reading.network.text("type")].bevel_yaml().own_images is not None
+    has_own_images = load_bevel_yaml(PLATFORMS[reading.network.text("type")]).own_images is not None
     is_private = registry_host(url) not in (None, DOCKER_HUB, "ghcr.io")
     is_valid = re.fullmatch(MIRROR_PATTERN, location) and len(location) <= 200
     return location if has_own_images and is_private and is_valid else None

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from bevel_tui.interop.network_yaml.clusters import read_opened_ports
 from bevel_tui.platforms.common.interop.import_notes import Note
+from bevel_tui.platforms.common.interop.module_protocols import load_bevel_yaml
 from bevel_tui.platforms.common.interop.network_yaml import (
     ADDRESSES,
     YamlImport,
@@ -24,7 +25,7 @@ HTTP = (80, 443)
 
 def find_contradictions(reading: YamlImport) -> Iterator[Note]:
     """Yield a note, with its line number, for each inconsistency in the file."""
-    platform_checks = PLATFORMS[reading.network.text("type")].bevel_yaml().contradictions
+    platform_checks = load_bevel_yaml(PLATFORMS[reading.network.text("type")]).contradictions
     for check in (_check_suffixes, _check_urls, _check_gateway_ports, _check_paths, _check_booleans, *platform_checks):
         yield from check(reading)
 
@@ -52,7 +53,7 @@ def _check_suffixes(reading: YamlImport) -> Iterator[Note]:
 def _check_urls(reading: YamlImport) -> Iterator[Note]:
     """Check that the URLs of transaction managers and Corda services end in some organization's suffix."""
     suffixes = _read_suffixes(reading).values()
-    for node in PLATFORMS[reading.network.text("type")].bevel_yaml().urls(reading):
+    for node in load_bevel_yaml(PLATFORMS[reading.network.text("type")]).urls(reading):
         url_match = _URL.match(node.data) if isinstance(node.data, str) else None
         if url_match is None:
             continue

@@ -6,6 +6,7 @@ import tomllib
 from pathlib import Path
 
 from bevel_tui.platforms.common.interop import ignore_reasons
+from bevel_tui.platforms.common.interop.module_protocols import load_bevel_yaml
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import YamlPath
 
@@ -47,7 +48,7 @@ def _read_reasons() -> dict[tuple[str, ...], str]:
     }
 
 
-_PLATFORM_FORMATS = [record.bevel_yaml() for record in PLATFORMS.values() if "bevel_yaml" in record.modules]
+_PLATFORM_FORMATS = [load_bevel_yaml(record) for record in PLATFORMS.values() if "bevel_yaml" in record.interop_modules]
 #: path suffix -> the reason for ignoring it, from ignored_keys.toml and from the platforms
 REASONS = _read_reasons() | {path: reason for spec in _PLATFORM_FORMATS for path, reason in spec.ignored.items()}
 #: all known keys, used to recognize settings that are commented out

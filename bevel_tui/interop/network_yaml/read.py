@@ -20,6 +20,7 @@ from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.network.validation_messages import describe_rejection
 from bevel_tui.platforms.common.interop.ignore_reasons import CHART
 from bevel_tui.platforms.common.interop.import_notes import HEADINGS, Note, NoteKind, merge_notes
+from bevel_tui.platforms.common.interop.module_protocols import load_bevel_yaml
 from bevel_tui.platforms.common.interop.network_yaml import (
     ImportedPlatform,
     Options,
@@ -143,7 +144,7 @@ def _read_network(reading: YamlImport, source: str) -> Network | None:
             organization.note("refused", "has no name")
             organization.data["name"] = f"{_UNNAMED}{i}"
     _check_statuses(reading)
-    part = PLATFORMS[kind].bevel_yaml().read(reading)
+    part = load_bevel_yaml(PLATFORMS[kind]).read(reading)
     built, origins = _build_document(reading, part)
     preset_network = None if part.is_incomplete else _validate_document(reading, built, origins)
     if preset_network is not None:
@@ -160,7 +161,7 @@ def _read_platform(network: YamlValue) -> str | None:
     still be checked.
     """
     kind = network.text("type")
-    supported = [name for name, record in PLATFORMS.items() if "bevel_yaml" in record.modules]
+    supported = [name for name, record in PLATFORMS.items() if "bevel_yaml" in record.interop_modules]
     if kind in supported:
         return kind
     node = network.get("type")
@@ -234,7 +235,7 @@ def _build_document(reading: YamlImport, part: ImportedPlatform) -> tuple[dict[s
     }
     more = {
         "dns": shared.read_dns(reading),
-        "registry": shared.read_registry(reading, PLATFORMS[kind].bevel_yaml().own_images),
+        "registry": shared.read_registry(reading, load_bevel_yaml(PLATFORMS[kind]).own_images),
         "vault": shared.read_vault(reading),
         "pods": shared.read_labels(reading),
     }
@@ -298,7 +299,7 @@ def canonical(network: Network) -> Network:
         default = roles is not None and roles == type(roles)()
         subject = None if organization.subject == default_subject(organization.name) else organization.subject
         organizations.append(organization.model_copy(update={field: None if default else roles, "subject": subject}))
-    update = {"organizations": tuple(organizations), "platform": record.bevel_yaml().canonical(network)}
+    update = {"organizations": tuple(organizations), "platform": load_bevel_yaml(record).canonical(network)}
     return network.model_copy(update=update)
 
 

@@ -15,6 +15,7 @@ from pydantic import BaseModel
 
 from bevel_tui.interop.network_yaml.clusters import DEFAULT_PORTS, PROVIDERS
 from bevel_tui.network.model import Cluster, Network, Organization
+from bevel_tui.platforms.common.interop.module_protocols import load_bevel_yaml
 from bevel_tui.platforms.common.interop.network_yaml import YamlWriting, format_lookup
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import PLATFORMS
@@ -38,7 +39,7 @@ def write_network_yaml(network: Network) -> Exported:
     """Export a Network as a network.yaml. Raise BevelError if the network depends on partners who use other tools."""
     writing = YamlWriting(network)
     kind = network.platform.type
-    platform_writer = PLATFORMS[kind].bevel_yaml()
+    platform_writer = load_bevel_yaml(PLATFORMS[kind])
     body: dict[str, object] = {"type": kind, "name": network.name, "version": None}
     body["env"] = _write_env(writing)
     body["docker"] = _write_docker(writing)
@@ -112,7 +113,7 @@ def _write_env(writing: YamlWriting) -> dict[str, object]:
 def _write_docker(writing: YamlWriting) -> dict[str, object]:
     network = writing.network
     registry = writing.network.registry
-    own_images = PLATFORMS[network.platform.type].bevel_yaml().images
+    own_images = load_bevel_yaml(PLATFORMS[network.platform.type]).images
     if registry is None:
         return {"url": own_images}
     path = ("registry",)

@@ -8,6 +8,8 @@ from bevel_tui.platforms.besu.versions import choose_new_settings
 from bevel_tui.platforms.common.platform import DerivedConfigMaps, ExistingReleases, VoterCounts, share
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
 from bevel_tui.platforms.ethereum.shared_definition import (
+    EXPLORER_MODULES,
+    INTEROP_MODULES,
     MODULES,
     NODE_VOLUMES,
     ONLY_IN_NODE_VOLUMES,
@@ -76,14 +78,12 @@ PLATFORM = describe_platform(
     existing_releases=ExistingReleases(preset_values={"besu-node": ("image.besu.tag",)}),
     modules={
         **MODULES,
-        "adoption": "bevel_tui.platforms.besu.interop.adoption",
         "rules": "bevel_tui.platforms.besu.rules",
         "change_rules": "bevel_tui.platforms.besu.change_rules",
         "planner": "bevel_tui.platforms.besu.planner",
         "history": "bevel_tui.platforms.besu.history",
         "partners": "bevel_tui.platforms.besu.partners.command_effects",
         "peer_lists": "bevel_tui.platforms.besu.peer_lists",
-        "tool_files": "bevel_tui.platforms.besu.explorer.partner_files",
         "keys": "bevel_tui.platforms.besu.keys",
         "changes": "bevel_tui.platforms.besu.network_changes",
     },
@@ -91,4 +91,6 @@ PLATFORM = describe_platform(
     rewritten_config_maps=("besu-peers", "besu-bootnodes"),  # [besu-node/templates/node-hooks-pre-install.yaml]
     derived_config_maps=DerivedConfigMaps(find_keys, derive_address),
     ports_per_chart={"besu-node": 1},
+    explorer_modules={**EXPLORER_MODULES, "tool_files": "bevel_tui.platforms.besu.explorer.partner_files"},
+    interop_modules={**INTEROP_MODULES, "adoption": "bevel_tui.platforms.besu.interop.adoption"},
 )

@@ -2,21 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Callable, Collection, Iterator, Mapping, Sequence
-from pathlib import Path
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, Protocol
-
-from bevel_tui.records.steps import ObjectRef
 
 if TYPE_CHECKING:
     from bevel_tui.charts.pod_behaviour import ChartBehaviour
     from bevel_tui.platforms.common.access.contract_access import ContractAccess
-    from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
     from bevel_tui.platforms.common.certificates.advice import RenewalAdvice
     from bevel_tui.platforms.common.checks import Checks
     from bevel_tui.platforms.common.image_build import ImageBuild
-    from bevel_tui.platforms.common.interop.adoption_records import AdoptedNamespace, Description
-    from bevel_tui.platforms.common.interop.network_yaml import BevelYaml
     from bevel_tui.platforms.common.membership import Membership
     from bevel_tui.platforms.common.naming import NamedRelease, PortMap
     from bevel_tui.platforms.common.node_identity import NodeIdentity
@@ -25,45 +19,13 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
     from bevel_tui.platforms.common.private_stores import PrivateBlock
     from bevel_tui.platforms.common.quorums import LedgerNode
-    from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret
     from bevel_tui.reachability.protocols.streams import Target
-    from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
     from bevel_tui.records.effects import Effect
-    from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
     from bevel_tui.records.network import Network, Organization
     from bevel_tui.records.objects import Object
     from bevel_tui.records.preset_problem import PresetProblem
-    from bevel_tui.records.steps import Endpoint, ReleaseStep, Step, StepNeed
+    from bevel_tui.records.steps import ReleaseStep, Step, StepNeed
 
-#: names of a platform's modules, some of which are optional
-Part = Literal[
-    "names",
-    "rules",
-    "planner",
-    "changes",
-    "change_rules",
-    "members",
-    "member_reader",
-    "peer_reader",
-    "hash_reader",
-    "private_data_reader",
-    "peer_lists",
-    "history",
-    "early_starts",
-    "keys",
-    "connection",
-    "bevel_yaml",
-    "checks",
-    "certificates",
-    "enrolment",
-    "adoption",
-    "ledger_reader",
-    "stored_chains",
-    "contracts",
-    "sources",
-    "partners",
-    "tool_files",
-]
 #: what happens to a network that has partners; ``renew`` means that CA certificates were renewed
 Occasion = Literal["create", "stop", "purge", "restore", "renew", "export"]
 
@@ -189,24 +151,6 @@ class PeerLists(Protocol):
         ...
 
 
-class ToolFiles(Protocol):
-    """The `tool_files` module, which provides files for the ledger's own tools, by path. It raises BevelError."""
-
-    async def read_identity_files(
-        self, network: Network, access: ContractAccess, identity: ClientIdentity
-    ) -> Mapping[str, str]:
-        """Return the files with which the tools act as `identity`. A private key's file name ends with ``.key``."""
-        ...
-
-    def list_partner_folders(self, network: Network) -> Collection[str]:
-        """Return the folders to write for partners."""
-        ...
-
-    async def read_partner_files(self, network: Network, access: ContractAccess, folder: str) -> Mapping[str, str]:
-        """Return the public files in one of these folders."""
-        ...
-
-
 class PeerReader(Protocol):
     """The `peer_reader` module, for ledgers whose nodes identify their peers by the keys that they vote with."""
 
@@ -282,36 +226,6 @@ class NodeKeys(Protocol):
         ...
 
 
-#: the cluster, object and data key that identify a public value
-PublicText = tuple[str, ObjectRef, str]
-
-
-class Connection(Protocol):
-    """The `connection` module, which provides the data that applications need besides the endpoints.
-
-    All methods are pure.
-    """
-
-    def wanted(self, network: Network, endpoints: Sequence[Endpoint]) -> tuple[PublicText, ...]:
-        """Return the public values that must be read from the clusters to build the documents."""
-        ...
-
-    def documents(
-        self, network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]
-    ) -> dict[str, object]:
-        """Return the documents by file name.
-
-        Strings are written as they are, and other data is written to ``<name>.json``.
-        """
-        ...
-
-
-class InBevelYaml(Protocol):
-    """The `bevel_yaml` module, which handles the platform's part of a network.yaml for Bevel's playbooks."""
-
-    BEVEL_YAML: BevelYaml
-
-
 class LedgerChecks(Protocol):
     """The `checks` module, which checks the components and the ledger.
 
@@ -319,76 +233,6 @@ class LedgerChecks(Protocol):
     """
 
     CHECKS: Checks
-
-
-class LedgerReader(Protocol):
-    """The `ledger_reader` module, which provides read-only access to the blocks and transactions of a running ledger."""
-
-    def follow(
-        self, network: Network, access: LedgerAccess, query: LedgerQuery
-    ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-        """Yield each node's height, initially and whenever it changes, and each channel's blocks once, in order.
-
-        A node that cannot be read is reported as a `NodeHeight` with a `problem`, and is retried. Raises
-        LedgerUnreadable if nothing can be read until the user takes action.
-        """
-        ...
-
-    async def read(
-        self, network: Network, access: LedgerAccess, name: str, channel: str
-    ) -> LedgerBlock | LedgerTransaction | None:
-        """Look up a block by number or hash, or a transaction by hash or ID. Return None if neither exists.
-
-        `channel` is empty if the user did not specify one. Raises LedgerUnreadable if no node responds.
-        """
-        ...
-
-
-class Contracts(Protocol):
-    """The `contracts` module, which deploys and calls the user's contracts.
-
-    Every function raises BevelError on failure.
-    """
-
-    #: the request fields that the platform uses, apart from names, `arguments` and `organization`
-    OPTIONS: Collection[str]
-    #: the shell command that runs the client in the folder written by `bevel-tui connect`
-    RUN_CLIENT: str
-
-    def add_to_preset(self, network: Network, source: ContractSource, preset_folder: Path | None) -> Network | None:
-        """Return the network with this contract added, or None if the platform's presets do not describe contracts.
-
-        Paths in the result are relative to `preset_folder`, or absolute if it is None.
-        """
-        ...
-
-    async def deploy(self, network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
-        """Deploy a contract.
-
-        A contract that is part of the preset has just been deployed with the network, so only its result is reported.
-        """
-        ...
-
-    async def invoke(self, network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
-        """Send a transaction and wait until it is committed. A call without a contract is a test transaction."""
-        ...
-
-    async def query(self, network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
-        """Call a contract function without sending a transaction."""
-        ...
-
-    async def list_contracts(self, network: Network, access: ContractAccess) -> Sequence[Contract]:
-        """Return the contracts that this operator can call, without starting a pod."""
-        ...
-
-    async def read_client_files(
-        self, network: Network, access: ContractAccess, identity: ClientIdentity | None
-    ) -> Mapping[str, str]:
-        """Return the files, by path, that a client needs in addition to those from `Connection`.
-
-        A private key is included only if `identity` is given, in a file whose name ends with ``.key``.
-        """
-        ...
 
 
 class Sources(Protocol):
@@ -418,39 +262,10 @@ class Certificates(Protocol):
     #: Secret entries that contain certificates that cannot be renewed -> what happens when they expire
     NOT_RENEWED: Mapping[str, str]
 
-    def self_signed(self, network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:
-        """Describe the entries of an organization's Secret that hold a self-signed certificate and its key.
-
-        Return None if the Secret has no certificate that is renewed by self-signing.
-        """
-        ...
-
     def advise_renewal(self, secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
         """Explain how to replace the certificate stored under `key` in `secret`.
 
         `authority` is true for a CA certificate, and `vault` is true if the network also stores its keys in Vault.
-        """
-        ...
-
-
-class Adoption(Protocol):
-    """The `adoption` module, which describes a network deployed without bevel-tui, based on its releases.
-
-    All methods are pure.
-    """
-
-    def shared(self, place: AdoptedNamespace) -> frozenset[str]:
-        """Return values, such as a genesis or a CA certificate, that identify the network to which a namespace belongs.
-
-        They must be the same in all namespaces of one network, and differ between networks.
-        """
-        ...
-
-    def describe(self, places: Sequence[AdoptedNamespace]) -> Description:
-        """Derive the preset's settings for the ledger and its organizations.
-
-        If there are several `places`, they have a `shared` value in common. Raises ValueError with a user-facing
-        message if a preset cannot describe the network.
         """
         ...
 

@@ -6,12 +6,37 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from functools import cache
 from importlib import import_module
-from typing import Any, Literal, Protocol, cast
+from types import ModuleType
+from typing import Literal, Protocol, cast
 
 from bevel_tui.records.network import Network, Organization
 
 #: (cluster, namespace, release) -> p2p port
 PortMap = dict[tuple[str, str, str], int]
+
+#: names of the modules that the core loads, most of which are optional
+ModuleName = Literal[
+    "names",
+    "rules",
+    "planner",
+    "changes",
+    "change_rules",
+    "members",
+    "member_reader",
+    "peer_reader",
+    "hash_reader",
+    "private_data_reader",
+    "peer_lists",
+    "history",
+    "early_starts",
+    "keys",
+    "checks",
+    "certificates",
+    "enrolment",
+    "stored_chains",
+    "sources",
+    "partners",
+]
 
 ReleaseRole = Literal[
     "genesis",
@@ -102,6 +127,11 @@ class Names(Protocol):
 import_once = cache(import_module)
 
 
+def import_optional(name: str | None) -> ModuleType | None:
+    """Import one of a platform's modules, or return None if the platform names none."""
+    return import_once(name) if name else None
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlatformNaming:
     """The part of a platform's record that determines names."""
@@ -112,8 +142,8 @@ class PlatformNaming:
     """Bevel's suffix for an organization's namespace."""
     ports_per_chart: Mapping[str, int] = field(default_factory=dict)
     """Chart -> number of TCP ports that a node needs at its gateway."""
-    modules: Mapping[Any, str]
-    """Dotted names of modules, which are imported on first use."""
+    modules: Mapping[ModuleName, str]
+    """Dotted names of the modules that the core loads. They are imported on first use."""
 
     def names(self) -> Names:
         """Return the platform's `names` module."""

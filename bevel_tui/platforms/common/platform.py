@@ -4,40 +4,31 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, NamedTuple, cast
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple, cast
 
 from bevel_tui.platforms.common.log_pattern import LogPattern, read_log_patterns
-from bevel_tui.platforms.common.naming import PlatformNaming, import_once
+from bevel_tui.platforms.common.naming import PlatformNaming, import_once, import_optional
 from bevel_tui.platforms.common.volumes import StorageFormat, VolumeSize
 from bevel_tui.records.fields import Model
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, Organization, PlatformSettings
 
 if TYPE_CHECKING:
-    from types import ModuleType
-
     from bevel_tui.platforms.common.certificates.enrolment_records import EnrolmentModule
     from bevel_tui.platforms.common.chain_files import StoredChains
     from bevel_tui.platforms.common.checks import Checks
-    from bevel_tui.platforms.common.interop.network_yaml import BevelYaml
     from bevel_tui.platforms.common.module_protocols import (
-        Adoption,
         Certificates,
         ChangeRules,
         Changes,
-        Connection,
-        Contracts,
         EarlyRule,
         EarlyStarts,
         HashReader,
         History,
-        InBevelYaml,
         LedgerChecks,
-        LedgerReader,
         MemberReader,
         Members,
         Occasion,
-        Part,
         Partners,
         PeerLists,
         PeerReader,
@@ -46,7 +37,6 @@ if TYPE_CHECKING:
         ReleasePlanner,
         Rules,
         Sources,
-        ToolFiles,
     )
     from bevel_tui.platforms.common.naming import PortMap
     from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -56,6 +46,9 @@ if TYPE_CHECKING:
     from bevel_tui.records.objects import PodSpec
     from bevel_tui.records.pods import PodDefaults
     from bevel_tui.records.steps import Endpoint, ReleaseStep, Step
+
+ExplorerModuleName = Literal["connection", "ledger_reader", "contracts", "tool_files"]
+InteropModuleName = Literal["adoption", "bevel_yaml"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -271,12 +264,14 @@ class Platform(PlatformNaming):
     """Chart -> the first version whose values a preset can describe. Earlier versions have the same chart name."""
     existing_releases: ExistingReleases | None = None
     """How to plan adopted releases. A platform with an `adoption` module needs this."""
+    renewal_module: str | None = None
+    """The dotted name of the module that `common.renewal.self_signed` loads."""
+    explorer_modules: Mapping[ExplorerModuleName, str] = field(default_factory=dict)
+    """Dotted names of the modules that `common.explorer.module_protocols` loads."""
+    interop_modules: Mapping[InteropModuleName, str] = field(default_factory=dict)
+    """Dotted names of the modules that `common.interop.module_protocols` loads."""
     change_charts: Sequence[str] = field(default=())
     """Dotted names of the `ReleasePlanner` modules whose charts make changes to a running network."""
-
-    def _load_optional(self, part: Part) -> ModuleType | None:
-        name = self.modules.get(part)
-        return import_once(name) if name else None
 
     def rules(self) -> Rules:
         """Return the platform's `rules` module."""
@@ -296,7 +291,7 @@ class Platform(PlatformNaming):
 
     def partners(self) -> Partners | None:
         """Return the `partners` module, if the platform has one."""
-        return cast("Partners | None", self._load_optional("partners"))
+        return cast("Partners | None", import_optional(self.modules.get("partners")))
 
     def list_partner_effects(self, network: Network, occasion: Occasion) -> tuple[Effect, ...]:
         """Return what an occasion means for the members that use other tools."""
@@ -305,93 +300,66 @@ class Platform(PlatformNaming):
 
     def stored_chains(self) -> StoredChains | None:
         """Return the `stored_chains` module, if bevel-tui can read the platform's blocks from a stopped node's files."""
-        return cast("StoredChains | None", self._load_optional("stored_chains"))
+        return cast("StoredChains | None", import_optional(self.modules.get("stored_chains")))
 
     def peer_lists(self) -> PeerLists | None:
         """Return the `peer_lists` module, if the platform has one."""
-        return cast("PeerLists | None", self._load_optional("peer_lists"))
-
-    def tool_files(self) -> ToolFiles | None:
-        """Return the `tool_files` module, if the platform has one."""
-        return cast("ToolFiles | None", self._load_optional("tool_files"))
+        return cast("PeerLists | None", import_optional(self.modules.get("peer_lists")))
 
     def history(self) -> History | None:
         """Return the `history` module, if the platform has one."""
-        return cast("History | None", self._load_optional("history"))
+        return cast("History | None", import_optional(self.modules.get("history")))
 
     def change_rules(self) -> ChangeRules | None:
         """Return the `change_rules` module, if the platform has one."""
-        return cast("ChangeRules | None", self._load_optional("change_rules"))
+        return cast("ChangeRules | None", import_optional(self.modules.get("change_rules")))
 
     def members(self) -> Members | None:
         """Return the `members` module, if the platform has one. Use `network.membership` to read its lists."""
-        return cast("Members | None", self._load_optional("members"))
+        return cast("Members | None", import_optional(self.modules.get("members")))
 
     def member_reader(self) -> MemberReader | None:
         """Return the `member_reader` module, if the platform has one."""
-        return cast("MemberReader | None", self._load_optional("member_reader"))
+        return cast("MemberReader | None", import_optional(self.modules.get("member_reader")))
 
     def peer_reader(self) -> PeerReader | None:
         """Return the module that reads the keys of the nodes' peers, or None if the platform has none."""
-        return cast("PeerReader | None", self._load_optional("peer_reader"))
+        return cast("PeerReader | None", import_optional(self.modules.get("peer_reader")))
 
     def hash_reader(self) -> HashReader | None:
         """Return the module that reads block hashes from nodes, or None if the platform has none."""
-        return cast("HashReader | None", self._load_optional("hash_reader"))
+        return cast("HashReader | None", import_optional(self.modules.get("hash_reader")))
 
     def private_data_reader(self) -> PrivateDataReader | None:
         """Return the module that asks nodes for their missing private data, or None if the platform has none."""
-        return cast("PrivateDataReader | None", self._load_optional("private_data_reader"))
-
-    def connection(self) -> Connection | None:
-        """Return the `connection` module, if the platform has one."""
-        return cast("Connection | None", self._load_optional("connection"))
-
-    def bevel_yaml(self) -> BevelYaml:
-        """Return the platform's network.yaml reader and writer.
-
-        Raises KeyError if Bevel's playbooks do not support it.
-        """
-        return cast("InBevelYaml", import_once(self.modules["bevel_yaml"])).BEVEL_YAML
+        return cast("PrivateDataReader | None", import_optional(self.modules.get("private_data_reader")))
 
     def checks(self) -> Checks:
         """Return the checks for the platform's components and ledger."""
         from bevel_tui.platforms.common.checks import Checks
 
-        module = cast("LedgerChecks | None", self._load_optional("checks"))
+        module = cast("LedgerChecks | None", import_optional(self.modules.get("checks")))
         return Checks() if module is None else module.CHECKS
-
-    def ledger_reader(self) -> LedgerReader | None:
-        """Return the `ledger_reader` module, if `bevel-tui ledger` supports the platform."""
-        return cast("LedgerReader | None", self._load_optional("ledger_reader"))
-
-    def contracts(self) -> Contracts | None:
-        """Return the `contracts` module, if `bevel-tui contract` supports the platform."""
-        return cast("Contracts | None", self._load_optional("contracts"))
 
     def sources(self) -> Sources | None:
         """Return the `sources` module, if the platform's presets can refer to source code."""
-        return cast("Sources | None", self._load_optional("sources"))
+        return cast("Sources | None", import_optional(self.modules.get("sources")))
 
     def certificates(self) -> Certificates | None:
         """Return the `certificates` module, if the platform has one."""
-        return cast("Certificates | None", self._load_optional("certificates"))
+        return cast("Certificates | None", import_optional(self.modules.get("certificates")))
 
     def enrolment(self) -> EnrolmentModule | None:
         """Return the `enrolment` module, if the platform's organizations have CAs that issue their certificates."""
-        return cast("EnrolmentModule | None", self._load_optional("enrolment"))
+        return cast("EnrolmentModule | None", import_optional(self.modules.get("enrolment")))
 
     def log_patterns(self) -> Sequence[LogPattern]:
         """Return the patterns for log lines that reveal the cause of a failure. The first one that matches is used."""
         return read_log_patterns(self.name.replace("-", "_"))
 
-    def adoption(self) -> Adoption | None:
-        """Return the `adoption` module, if the platform has one."""
-        return cast("Adoption | None", self._load_optional("adoption"))
-
     def steps(self, network: Network, recorded_state: PermanentFacts, ports: PortMap) -> list[Step]:
         """Return the steps for a network, given its recorded state. The gateways' steps are not included."""
-        changes = cast("Changes | None", self._load_optional("changes"))
+        changes = cast("Changes | None", import_optional(self.modules.get("changes")))
         return list(self.planner().steps(network)) if changes is None else changes.steps(network, recorded_state, ports)
 
     def find_early_rule(self, step: Step) -> EarlyRule | None:
@@ -399,7 +367,7 @@ class Platform(PlatformNaming):
 
         See `EarlyStarts`.
         """
-        module = cast("EarlyStarts | None", self._load_optional("early_starts"))
+        module = cast("EarlyStarts | None", import_optional(self.modules.get("early_starts")))
         return None if module is None else module.find_rule(step)
 
     def charts(self) -> tuple[ReleasePlanner, ...]:

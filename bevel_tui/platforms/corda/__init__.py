@@ -54,15 +54,18 @@ PLATFORM = Platform(
     ),
     modules={
         "names": "bevel_tui.platforms.corda.names",
-        "adoption": "bevel_tui.platforms.corda.interop.adoption",
         "rules": "bevel_tui.platforms.corda.rules",
         "members": "bevel_tui.platforms.corda.members",
         "change_rules": "bevel_tui.platforms.corda.change_rules",
         "planner": "bevel_tui.platforms.corda.planner",
         "certificates": "bevel_tui.platforms.corda.certificates",
         "checks": "bevel_tui.platforms.corda.checks",
-        "ledger_reader": "bevel_tui.platforms.corda.explorer",
-        "bevel_yaml": "bevel_tui.platforms.corda.interop.network_yaml",
     },
     ports_per_chart={"corda-node": 1},
+    renewal_module="bevel_tui.platforms.corda.renewal",
+    explorer_modules={"ledger_reader": "bevel_tui.platforms.corda.explorer"},
+    interop_modules={
+        "adoption": "bevel_tui.platforms.corda.interop.adoption",
+        "bevel_yaml": "bevel_tui.platforms.corda.interop.network_yaml",
+    },
 )

@@ -3,10 +3,6 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.certificates.advice import RenewalAdvice
-from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret
-from bevel_tui.platforms.corda.chart_parts import DOORMAN_TLS, NMS_TLS
-from bevel_tui.platforms.corda.names import is_enterprise, service_name
-from bevel_tui.records.network import Network, Organization
 
 #: a node's initial certificate, which is replaced when it registers [corda-node/templates/hooks-pre-install.yaml]
 UNUSED = ("node.crt",)
@@ -20,7 +16,8 @@ NOT_RENEWED = {
     "nodekeystore.jks": _NODE,
     "sslkeystore.jks": _NODE,
 }
-_TLS = "-tls-certs"
+#: the end of the names of the Secrets with a TLS certificate
+TLS_SUFFIX = "-tls-certs"
 _RENEW = RenewalAdvice(
     "Run `bevel-tui renew` to sign a new certificate with the key in the Secret. The pods that trust the certificate restart one at a time."
 )
@@ -35,33 +32,8 @@ _KEYS = RenewalAdvice(
 )
 
 
-def self_signed(network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:
-    """Describe how to renew the self-signed certificate in a Secret, or return None if it has none.
-
-    The charts discard the key of the database's CA, so the renewed database certificate is self-signed and replaces the
-    CA. See `platforms.common.module_protocols.Certificates`. [corda-certs-gen/templates/job.yaml,
-    corda-network-service/templates/hooks-pre-install.yaml]
-    """
-    service = service_name(network)
-    if secret in {DOORMAN_TLS, NMS_TLS}:
-        return SelfSignedSecret(vault=f"{service}-tlscerts")
-    if secret.endswith(_TLS):
-        return SelfSignedSecret(vault=f"{secret.removesuffix(_TLS)}-tlscerts")
-    if secret == f"{service}-certs" and not is_enterprise(network):
-        return SelfSignedSecret(
-            certificate="mongodb.pem",
-            key="mongodb.pem",
-            trusted="mongoCA.crt",
-            vault=secret,
-            has_chart_ca=True,
-            # without a gateway the database does not use TLS
-            shown_at=None if network.gateway.type == "none" else f"{service}-mongodb:27017",
-        )
-    return None
-
-
 def advise_renewal(secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
     """Return the instructions for renewing the certificate stored under `key` in `secret`."""
-    if secret.endswith(_TLS):
+    if secret.endswith(TLS_SUFFIX):
         return _RENEW
     return _DATABASE if key.startswith("mongo") else _KEYS

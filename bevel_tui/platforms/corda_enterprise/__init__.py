@@ -35,9 +35,11 @@ PLATFORM = replace(
     ),
     modules={
         **corda.PLATFORM.modules,
-        "adoption": "bevel_tui.platforms.corda_enterprise.interop.adoption",
         "planner": "bevel_tui.platforms.corda_enterprise.planner",
-        "bevel_yaml": "bevel_tui.platforms.corda_enterprise.interop.network_yaml",
     },
     ports_per_chart={"enterprise-node": 1},
+    interop_modules={
+        "adoption": "bevel_tui.platforms.corda_enterprise.interop.adoption",
+        "bevel_yaml": "bevel_tui.platforms.corda_enterprise.interop.network_yaml",
+    },
 )

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.naming import ModuleName
+from bevel_tui.platforms.common.platform import ExplorerModuleName, InteropModuleName, Platform
 from bevel_tui.platforms.common.private_stores import PrivateStore
 from bevel_tui.platforms.common.quorums import LedgerNode, Service, build_consensus, list_access_services
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
 
-MODULES = {
+MODULES: dict[ModuleName, str] = {
     "names": "bevel_tui.platforms.ethereum.names",
-    "connection": "bevel_tui.platforms.ethereum.explorer.connection",
     "members": "bevel_tui.platforms.ethereum.members",
     "hash_reader": "bevel_tui.platforms.ethereum.block_hashes",
     "member_reader": "bevel_tui.platforms.ethereum.member_reader",
@@ -22,11 +22,14 @@ MODULES = {
     "early_starts": "bevel_tui.platforms.ethereum.early_starts",
     "certificates": "bevel_tui.platforms.ethereum.certificates",
     "checks": "bevel_tui.platforms.ethereum.checks",
-    "contracts": "bevel_tui.platforms.ethereum.explorer.contracts.commands",
-    "ledger_reader": "bevel_tui.platforms.ethereum.explorer.ledger_reader",
     "stored_chains": "bevel_tui.platforms.ethereum.stored_chains",
-    "bevel_yaml": "bevel_tui.platforms.ethereum.interop.network_yaml",
 }
+EXPLORER_MODULES: dict[ExplorerModuleName, str] = {
+    "connection": "bevel_tui.platforms.ethereum.explorer.connection",
+    "ledger_reader": "bevel_tui.platforms.ethereum.explorer.ledger_reader",
+    "contracts": "bevel_tui.platforms.ethereum.explorer.contracts.commands",
+}
+INTEROP_MODULES: dict[InteropModuleName, str] = {"bevel_yaml": "bevel_tui.platforms.ethereum.interop.network_yaml"}
 NODE_VOLUMES = (
     VolumeSize("storage.size", "ledger"),
     VolumeSize("tessera.storage.size", "fixed", "transaction-manager"),
@@ -73,4 +76,5 @@ describe_platform = partial(
     can_restrict_rpc=True,
     protocols=frozenset({"tcp", "http", "https", "ws", "wss"}),
     keeps_ports=True,
+    renewal_module="bevel_tui.platforms.ethereum.renewal",
 )

@@ -56,18 +56,22 @@ PLATFORM = Platform(
     existing_releases=ExistingReleases(copied_values=("image.indyNode",)),
     modules={
         "names": "bevel_tui.platforms.indy.names",
-        "adoption": "bevel_tui.platforms.indy.interop.adoption",
         "rules": "bevel_tui.platforms.indy.rules",
         "member_reader": "bevel_tui.platforms.indy.member_reader",
         "members": "bevel_tui.platforms.indy.members",
         "change_rules": "bevel_tui.platforms.indy.change_rules",
-        "connection": "bevel_tui.platforms.indy.explorer.connection",
         "planner": "bevel_tui.platforms.indy.planner",
         "changes": "bevel_tui.platforms.indy.network_changes",
         "history": "bevel_tui.platforms.indy.history",
         "checks": "bevel_tui.platforms.indy.checks",
-        "ledger_reader": "bevel_tui.platforms.indy.explorer.ledger_reader",
-        "bevel_yaml": "bevel_tui.platforms.indy.interop.network_yaml",
     },
     ports_per_chart={"indy-node": 2},  # one for nodes, one for clients
+    explorer_modules={
+        "connection": "bevel_tui.platforms.indy.explorer.connection",
+        "ledger_reader": "bevel_tui.platforms.indy.explorer.ledger_reader",
+    },
+    interop_modules={
+        "adoption": "bevel_tui.platforms.indy.interop.adoption",
+        "bevel_yaml": "bevel_tui.platforms.indy.interop.network_yaml",
+    },
 )

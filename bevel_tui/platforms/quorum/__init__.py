@@ -10,6 +10,8 @@ from typing import TYPE_CHECKING
 from bevel_tui.platforms.common.platform import ExistingReleases
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum, QuorumRoles
 from bevel_tui.platforms.ethereum.shared_definition import (
+    EXPLORER_MODULES,
+    INTEROP_MODULES,
     MODULES,
     NODE_VOLUMES,
     ONLY_IN_NODE_VOLUMES,
@@ -71,7 +73,6 @@ PLATFORM = describe_platform(
     ),
     modules={
         **MODULES,
-        "adoption": "bevel_tui.platforms.quorum.interop.adoption",
         "rules": "bevel_tui.platforms.quorum.rules",
         "change_rules": "bevel_tui.platforms.ethereum.change_rules",
         "keys": "bevel_tui.platforms.quorum.keys",
@@ -81,4 +82,6 @@ PLATFORM = describe_platform(
     },
     rewritten_config_maps=("quorum-peers",),  # [quorum-node/templates/node-hooks-pre-install.yaml]
     ports_per_chart={"quorum-node": 1},
+    explorer_modules=EXPLORER_MODULES,
+    interop_modules={**INTEROP_MODULES, "adoption": "bevel_tui.platforms.quorum.interop.adoption"},
 )

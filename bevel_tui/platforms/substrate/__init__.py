@@ -59,15 +59,17 @@ PLATFORM = Platform(
     ),
     modules={
         "names": "bevel_tui.platforms.substrate.names",
-        "adoption": "bevel_tui.platforms.substrate.interop.adoption",
         "rules": "bevel_tui.platforms.substrate.rules",
         "members": "bevel_tui.platforms.substrate.members",
         "member_reader": "bevel_tui.platforms.substrate.member_reader",
         "change_rules": "bevel_tui.platforms.substrate.change_rules",
         "planner": "bevel_tui.platforms.substrate.planner",
         "checks": "bevel_tui.platforms.substrate.checks",
-        "ledger_reader": "bevel_tui.platforms.substrate.explorer.ledger_reader",
-        "bevel_yaml": "bevel_tui.platforms.substrate.interop.network_yaml",
     },
     ports_per_chart={"substrate-node": 1, "dscp-ipfs-node": 1},
+    explorer_modules={"ledger_reader": "bevel_tui.platforms.substrate.explorer.ledger_reader"},
+    interop_modules={
+        "adoption": "bevel_tui.platforms.substrate.interop.adoption",
+        "bevel_yaml": "bevel_tui.platforms.substrate.interop.network_yaml",
+    },
 )

@@ -18,7 +18,7 @@ from bevel_tui.platforms.common.certificates.enrolment_records import (
     parse_certificate,
 )
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret, certificates_in
+from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret, certificates_in, load_self_signing
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.protocols.certificates import read_pem
 from bevel_tui.reachability.protocols.tls import covers_any_host
@@ -93,8 +93,10 @@ def find_due_secrets(
     network: Network, running: ObservedState, wanted: RenewalScope
 ) -> tuple[list[CertificateSecret], list[Renewal]]:
     """Return the managed organizations' Secrets that are due for renewal, and reports for those that cannot be renewed."""
-    certificates = platform(network.platform.type).certificates()
-    if certificates is None:
+    record = platform(network.platform.type)
+    certificates = record.certificates()
+    signing = load_self_signing(record)
+    if certificates is None or signing is None:
         return [], []
     own = [organization for organization in network.organizations if organization.managed]
     found = apply_to_each(lambda org: running.namespace(org.cluster, namespace_of(network, org)).secrets, own)
@@ -103,7 +105,7 @@ def find_due_secrets(
     deadline = running.time + wanted.within
     for org, secrets in zip(own, found, strict=True):
         for secret in map(KubeObject, secrets):
-            tls = _read_secret(org, secret, certificates.self_signed(network, org, secret.name))
+            tls = _read_secret(org, secret, signing.self_signed(network, org, secret.name))
             if tls is not None and tls.is_due(deadline):
                 if tls.has_outside_issuer:
                     unrenewable.append(tls.report("left", describe_issuer(parse_certificate(tls.pem))))

@@ -6,6 +6,13 @@ import base64
 import binascii
 import re
 from dataclasses import dataclass
+from typing import TYPE_CHECKING, Protocol, cast
+
+from bevel_tui.platforms.common.naming import import_optional
+
+if TYPE_CHECKING:
+    from bevel_tui.platforms.common.platform import Platform
+    from bevel_tui.records.network import Network, Organization
 
 _CERTIFICATES = re.compile(rb"-----BEGIN CERTIFICATE-----.*-----END CERTIFICATE-----", re.DOTALL)
 
@@ -38,6 +45,22 @@ class SelfSignedSecret:
     def places(self) -> tuple[str, ...]:
         """The Secret entries that contain certificates."""
         return (self.certificate, *((self.trusted,) if self.trusted else ()))
+
+
+class SelfSigning(Protocol):
+    """A platform's `renewal_module`, which says which of its certificates are renewed by self-signing. It is pure."""
+
+    def self_signed(self, network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:
+        """Describe the entries of an organization's Secret that hold a self-signed certificate and its key.
+
+        Return None if the Secret has no certificate that is renewed by self-signing.
+        """
+        ...
+
+
+def load_self_signing(record: Platform) -> SelfSigning | None:
+    """Return the platform's `renewal_module`, if it has one."""
+    return cast("SelfSigning | None", import_optional(record.renewal_module))
 
 
 def certificates_in(value: bytes) -> bytes:

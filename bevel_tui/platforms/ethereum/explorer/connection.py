@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from bevel_tui.locations import expand_home
-from bevel_tui.platforms.common.module_protocols import PublicText
+from bevel_tui.platforms.common.explorer.module_protocols import PublicText
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Cluster, Network

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from bevel_tui.platforms.common.certificates.advice import RenewalAdvice
-from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret
-from bevel_tui.records.network import Network, Organization
 
 UNUSED = ()
 NOT_RENEWED: Mapping[str, str] = {}
@@ -20,11 +18,6 @@ _NODE = RenewalAdvice(
 )
 
 
-def self_signed(network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:
-    """Return None, because Fabric's node certificates are issued by a CA rather than self-signed."""
-    return None
-
-
 def advise_renewal(secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
-    """Return the advice for renewing a CA or node certificate. See `platforms.common.module_protocols.Certificates`."""
+    """Return the advice for renewing a CA or node certificate. See `Certificates.advise_renewal`."""
     return _CA if authority else _NODE

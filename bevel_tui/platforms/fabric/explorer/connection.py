@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.platforms.common.module_protocols import PublicText
+from bevel_tui.platforms.common.explorer.module_protocols import PublicText
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, find_msp_id, list_custom_msp_ids
 from bevel_tui.records.network import Network, Organization

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from bevel_tui.platforms.common.module_protocols import PublicText
+from bevel_tui.platforms.common.explorer.module_protocols import PublicText
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.records.network import Network

@@ -1,4 +1,4 @@
-"""Deploy and call contracts on Besu and GoQuorum (`module_protocols.Contracts`).
+"""Deploy and call contracts on Besu and GoQuorum (see the protocol `Contracts`).
 
 Transactions are signed locally, so private keys never reach a node. Requests are validated against the ABI before
 anything is sent.

@@ -1,0 +1,151 @@
+"""The protocols of a platform's `explorer_modules`, and the functions that import those modules."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncGenerator, Collection, Mapping, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Protocol, cast
+
+from bevel_tui.platforms.common.naming import import_optional
+from bevel_tui.records.steps import ObjectRef
+
+if TYPE_CHECKING:
+    from bevel_tui.platforms.common.access.contract_access import ContractAccess
+    from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
+    from bevel_tui.platforms.common.platform import Platform
+    from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
+    from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
+    from bevel_tui.records.network import Network
+    from bevel_tui.records.steps import Endpoint
+
+
+class ToolFiles(Protocol):
+    """The `tool_files` module, which provides files for the ledger's own tools, by path. It raises BevelError."""
+
+    async def read_identity_files(
+        self, network: Network, access: ContractAccess, identity: ClientIdentity
+    ) -> Mapping[str, str]:
+        """Return the files with which the tools act as `identity`. A private key's file name ends with ``.key``."""
+        ...
+
+    def list_partner_folders(self, network: Network) -> Collection[str]:
+        """Return the folders to write for partners."""
+        ...
+
+    async def read_partner_files(self, network: Network, access: ContractAccess, folder: str) -> Mapping[str, str]:
+        """Return the public files in one of these folders."""
+        ...
+
+
+#: the cluster, object and data key that identify a public value
+PublicText = tuple[str, ObjectRef, str]
+
+
+class Connection(Protocol):
+    """The `connection` module, which provides the data that applications need besides the endpoints.
+
+    All methods are pure.
+    """
+
+    def wanted(self, network: Network, endpoints: Sequence[Endpoint]) -> tuple[PublicText, ...]:
+        """Return the public values that must be read from the clusters to build the documents."""
+        ...
+
+    def documents(
+        self, network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]
+    ) -> dict[str, object]:
+        """Return the documents by file name.
+
+        Strings are written as they are, and other data is written to ``<name>.json``.
+        """
+        ...
+
+
+class LedgerReader(Protocol):
+    """The `ledger_reader` module, which provides read-only access to the blocks and transactions of a running ledger."""
+
+    def follow(
+        self, network: Network, access: LedgerAccess, query: LedgerQuery
+    ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
+        """Yield each node's height, initially and whenever it changes, and each channel's blocks once, in order.
+
+        A node that cannot be read is reported as a `NodeHeight` with a `problem`, and is retried. Raises
+        LedgerUnreadable if nothing can be read until the user takes action.
+        """
+        ...
+
+    async def read(
+        self, network: Network, access: LedgerAccess, name: str, channel: str
+    ) -> LedgerBlock | LedgerTransaction | None:
+        """Look up a block by number or hash, or a transaction by hash or ID. Return None if neither exists.
+
+        `channel` is empty if the user did not specify one. Raises LedgerUnreadable if no node responds.
+        """
+        ...
+
+
+class Contracts(Protocol):
+    """The `contracts` module, which deploys and calls the user's contracts.
+
+    Every function raises BevelError on failure.
+    """
+
+    #: the request fields that the platform uses, apart from names, `arguments` and `organization`
+    OPTIONS: Collection[str]
+    #: the shell command that runs the client in the folder written by `bevel-tui connect`
+    RUN_CLIENT: str
+
+    def add_to_preset(self, network: Network, source: ContractSource, preset_folder: Path | None) -> Network | None:
+        """Return the network with this contract added, or None if the platform's presets do not describe contracts.
+
+        Paths in the result are relative to `preset_folder`, or absolute if it is None.
+        """
+        ...
+
+    async def deploy(self, network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
+        """Deploy a contract.
+
+        A contract that is part of the preset has just been deployed with the network, so only its result is reported.
+        """
+        ...
+
+    async def invoke(self, network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
+        """Send a transaction and wait until it is committed. A call without a contract is a test transaction."""
+        ...
+
+    async def query(self, network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
+        """Call a contract function without sending a transaction."""
+        ...
+
+    async def list_contracts(self, network: Network, access: ContractAccess) -> Sequence[Contract]:
+        """Return the contracts that this operator can call, without starting a pod."""
+        ...
+
+    async def read_client_files(
+        self, network: Network, access: ContractAccess, identity: ClientIdentity | None
+    ) -> Mapping[str, str]:
+        """Return the files, by path, that a client needs in addition to those from `Connection`.
+
+        A private key is included only if `identity` is given, in a file whose name ends with ``.key``.
+        """
+        ...
+
+
+def load_connection(record: Platform) -> Connection | None:
+    """Return the `connection` module, if the platform has one."""
+    return cast("Connection | None", import_optional(record.explorer_modules.get("connection")))
+
+
+def load_ledger_reader(record: Platform) -> LedgerReader | None:
+    """Return the `ledger_reader` module, if `bevel-tui ledger` supports the platform."""
+    return cast("LedgerReader | None", import_optional(record.explorer_modules.get("ledger_reader")))
+
+
+def load_contracts(record: Platform) -> Contracts | None:
+    """Return the `contracts` module, if `bevel-tui contract` supports the platform."""
+    return cast("Contracts | None", import_optional(record.explorer_modules.get("contracts")))
+
+
+def load_tool_files(record: Platform) -> ToolFiles | None:
+    """Return the `tool_files` module, if the platform has one."""
+    return cast("ToolFiles | None", import_optional(record.explorer_modules.get("tool_files")))
