@@ -13,7 +13,7 @@ from typing import Literal
 
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.platforms.common.module_protocols import Certificates
+from bevel_tui.platforms.common.definition.diagnosis import Certificates
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot

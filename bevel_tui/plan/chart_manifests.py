@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
     from bevel_tui.gateways.registry import GatewayModule
-    from bevel_tui.platforms.common.module_protocols import ReleasePlanner
+    from bevel_tui.platforms.common.definition.planner import ReleasePlanner
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.plan.graph import sort_steps
-from bevel_tui.platforms.common.module_protocols import EarlyRule
+from bevel_tui.platforms.common.definition.planner import EarlyRule
 from bevel_tui.records.steps import AddressStep, DnsStep, ReleaseStep, Step, StepNeed
 
 

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, cast
 from bevel_tui.platforms import folders
 
 if TYPE_CHECKING:
+    from bevel_tui.platforms.common.definition.planner import NodeKeys
     from bevel_tui.platforms.common.log_pattern import LogPattern
-    from bevel_tui.platforms.common.module_protocols import NodeKeys
     from bevel_tui.platforms.common.platform import Platform
 
 PLATFORMS = cast("dict[str, Platform]", folders.RECORDS)

@@ -22,7 +22,7 @@ from bevel_tui.clusters.nodes.node_sessions import (
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.network.ledger_forks import ChannelHashes, list_next_queries
-from bevel_tui.platforms.common.module_protocols import HashReader
+from bevel_tui.platforms.common.definition.recovery import HashReader
 from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform

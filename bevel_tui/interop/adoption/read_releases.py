@@ -24,8 +24,8 @@ from bevel_tui.plan.observed.argocd_applications import IN_CLUSTER, application_
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.installed_values import RevisionValues, merge_values, nest_value, running
 from bevel_tui.plan.observed.release_records import decode
+from bevel_tui.platforms.common.definition.planner import ExistingReleases
 from bevel_tui.platforms.common.interop.adoption_records import AdoptedNamespace, InstalledRelease, natural_key
-from bevel_tui.platforms.common.platform import ExistingReleases
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import NETWORK

@@ -5,7 +5,9 @@ from __future__ import annotations
 from bevel_tui.platforms.besu.node_addresses import derive_address, find_keys
 from bevel_tui.platforms.besu.storage_format import read_storage_format
 from bevel_tui.platforms.besu.versions import choose_new_settings
-from bevel_tui.platforms.common.platform import DerivedConfigMaps, ExistingReleases, VoterCounts, share
+from bevel_tui.platforms.common.definition.planner import ExistingReleases
+from bevel_tui.platforms.common.definition.recovery import DerivedConfigMaps
+from bevel_tui.platforms.common.definition.wizard import VoterCounts, share
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
 from bevel_tui.platforms.ethereum.shared_definition import (
     EXPLORER_MODULES,

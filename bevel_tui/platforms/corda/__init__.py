@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.platforms.common.platform import ExistingReleases, Platform
+from bevel_tui.platforms.common.definition.planner import ExistingReleases
+from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.corda.settings import Corda, CordaRoles

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.platforms import corda
-from bevel_tui.platforms.common.platform import ExistingReleases
+from bevel_tui.platforms.common.definition.planner import ExistingReleases
 from bevel_tui.platforms.corda.settings import CordaEnterprise
 
 PLATFORM = replace(

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from bevel_tui.platforms.common.module_protocols import EarlyRule
+from bevel_tui.platforms.common.definition.planner import EarlyRule
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step, StepNeed
 
 

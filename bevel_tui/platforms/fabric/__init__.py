@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from bevel_tui.platforms.common.platform import DerivedConfigMaps, ExistingReleases, Platform, VoterCounts
+from bevel_tui.platforms.common.definition.planner import ExistingReleases
+from bevel_tui.platforms.common.definition.recovery import DerivedConfigMaps
+from bevel_tui.platforms.common.definition.wizard import VoterCounts
+from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.fabric.charts.pod_defaults import POD_DEFAULTS

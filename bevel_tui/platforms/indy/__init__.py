@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from bevel_tui.platforms.common.platform import ExistingReleases, Platform, share
+from bevel_tui.platforms.common.definition.planner import ExistingReleases
+from bevel_tui.platforms.common.definition.wizard import share
+from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.quorums import build_consensus
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.indy.settings import Indy, IndyRoles, count_needed_stewards

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from bevel_tui.platforms.common.platform import ExistingReleases
+from bevel_tui.platforms.common.definition.planner import ExistingReleases
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum, QuorumRoles
 from bevel_tui.platforms.ethereum.shared_definition import (
     EXPLORER_MODULES,

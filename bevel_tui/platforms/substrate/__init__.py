@@ -6,7 +6,9 @@ import base64
 import json
 from collections.abc import Mapping
 
-from bevel_tui.platforms.common.platform import ExistingReleases, Platform, share
+from bevel_tui.platforms.common.definition.planner import ExistingReleases
+from bevel_tui.platforms.common.definition.wizard import share
+from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.quorums import build_consensus, list_access_services
 from bevel_tui.platforms.common.volumes import VolumeSize
 from bevel_tui.platforms.substrate.settings import Substrate, SubstrateRoles, count_needed_validators

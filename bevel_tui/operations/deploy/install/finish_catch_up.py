@@ -24,7 +24,7 @@ from bevel_tui.operations.deploy.run.wait_for_nodes import wait_until_caught_up
 from bevel_tui.plan.observed.catch_up_records import CatchUp, CatchUpRecord, build_patch
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.platforms.common.module_protocols import PrivateDataReader
+from bevel_tui.platforms.common.definition.recovery import PrivateDataReader
 from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform

@@ -25,7 +25,7 @@ from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.plan.observed.stored_positions import read_known_positions
 from bevel_tui.plan.observed.stored_records import read_backup_time
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.platforms.common.module_protocols import PrivateDataReader
+from bevel_tui.platforms.common.definition.recovery import PrivateDataReader
 from bevel_tui.platforms.common.pod_roles import read_preset_env
 from bevel_tui.platforms.common.private_stores import PrivateStore
 from bevel_tui.platforms.common.quorums import LedgerNode

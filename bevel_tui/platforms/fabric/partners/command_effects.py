@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.platforms.common.module_protocols import Occasion
+from bevel_tui.platforms.common.definition.changes import Occasion
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.fabric.channel_members import name_list

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from functools import partial
 
-from bevel_tui.platforms.common.module_protocols import EarlyRule
+from bevel_tui.platforms.common.definition.planner import EarlyRule
 from bevel_tui.platforms.fabric.charts import channel_update_chart
 from bevel_tui.platforms.fabric.charts.chart_facts import ORDERER_TLS
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, Step, StepNeed

@@ -1,0 +1,217 @@
+"""What the change rules need to know about a platform: its history, its members, and what must never change."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Literal, Protocol, cast
+
+from bevel_tui.platforms.common.naming import PlatformNaming, import_optional
+from bevel_tui.records.network import Network, Organization
+
+if TYPE_CHECKING:
+    from bevel_tui.platforms.common.access.contract_access import ContractAccess
+    from bevel_tui.platforms.common.certificates.enrolment_records import EnrolmentModule
+    from bevel_tui.platforms.common.membership import Membership
+    from bevel_tui.platforms.common.naming import NamedRelease
+    from bevel_tui.platforms.common.peer_lists import PeerListDrift
+    from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
+    from bevel_tui.platforms.common.quorums import LedgerNode, Service
+    from bevel_tui.records.effects import Effect
+    from bevel_tui.records.steps import ReleaseStep
+
+#: what happens to a network that has partners; ``renew`` means that CA certificates were renewed
+Occasion = Literal["create", "stop", "purge", "restore", "renew", "export"]
+
+
+def _locate_service_names(network: Network, organization: Organization) -> str:
+    """Return a phrase for messages that says where the ledger stores an organization's Service names.
+
+    Return "" behind a gateway, where nodes use their public names instead.
+    """
+    return "the addresses of the nodes" if network.gateway.type == "none" else ""
+
+
+@dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
+class ForChanges(PlatformNaming):
+    """The members of `Platform` that the rules for changing a running network read."""
+
+    keeps_ports: bool = False
+    """Whether other nodes store a node's port permanently, so that it must never change."""
+    members_in_genesis: bool = False
+    """Whether the genesis contains all founding organizations, and not only the first one."""
+    keeps_names: bool = False
+    """Whether the ledger rejects a legal name (`subject`) that is already registered with different keys."""
+    listed_roles: frozenset[str] = frozenset()
+    """Roles whose nodes the ledger lists by name, so that it rejects a node with the same name but different keys."""
+    locate_service_names: Callable[[Network, Organization], str] = _locate_service_names
+    """Returns a plural noun phrase for whatever permanently stores an organization's Service DNS names, or "" if
+    nothing does.
+    """
+    rewritten_config_maps: tuple[str, ...] = ()
+    """ConfigMaps in a release that the nodes' own scripts rewrite, which does not count as a manual change."""
+    list_services: Callable[[Network, Sequence[LedgerNode]], Iterable[Service]] = lambda network, nodes: ()
+    """(network, its releases) -> the ledger's services and the nodes that they need.
+
+    Access it through `network.services`.
+    """
+    list_lost_majorities: Callable[[PermanentFacts, Collection[str], Collection[str]], Iterable[Effect]] | None = None
+    """(facts, organizations without keys, organizations that lose theirs) -> risks that outsiders gain a veto."""
+    refuse_expired_partners: Callable[[PermanentFacts, float], None] = lambda facts, now: None
+    """Given the facts after a deployment and the Unix time, raises BevelError if it admits expired certificates."""
+
+    def history(self) -> History | None:
+        """Return the `history` module, if the platform has one."""
+        return cast("History | None", import_optional(self.modules.get("history")))
+
+    def change_rules(self) -> ChangeRules | None:
+        """Return the `change_rules` module, if the platform has one."""
+        return cast("ChangeRules | None", import_optional(self.modules.get("change_rules")))
+
+    def members(self) -> Members | None:
+        """Return the `members` module, if the platform has one. Use `network.membership` to read its lists."""
+        return cast("Members | None", import_optional(self.modules.get("members")))
+
+    def member_reader(self) -> MemberReader | None:
+        """Return the `member_reader` module, if the platform has one."""
+        return cast("MemberReader | None", import_optional(self.modules.get("member_reader")))
+
+    def peer_reader(self) -> PeerReader | None:
+        """Return the module that reads the keys of the nodes' peers, or None if the platform has none."""
+        return cast("PeerReader | None", import_optional(self.modules.get("peer_reader")))
+
+    def peer_lists(self) -> PeerLists | None:
+        """Return the `peer_lists` module, if the platform has one."""
+        return cast("PeerLists | None", import_optional(self.modules.get("peer_lists")))
+
+    def partners(self) -> Partners | None:
+        """Return the `partners` module, if the platform has one."""
+        return cast("Partners | None", import_optional(self.modules.get("partners")))
+
+    def list_partner_effects(self, network: Network, occasion: Occasion) -> tuple[Effect, ...]:
+        """Return what an occasion means for the members that use other tools."""
+        module = self.partners()
+        return () if module is None else tuple(module.describe_occasion(network, occasion))
+
+    def enrolment(self) -> EnrolmentModule | None:
+        """Return the `enrolment` module, if the platform's organizations have CAs that issue their certificates."""
+        return cast("EnrolmentModule | None", import_optional(self.modules.get("enrolment")))
+
+
+class History(Protocol):
+    """The `history` module, which tracks facts about a running ledger beyond its ports and organizations.
+
+    All methods are pure. A platform whose deployments restore the preset's values on the ledger also has
+    ``can_compare_settings(recorded_state)`` and ``has_outside_changes(recorded_state, network)``. One whose steps only
+    wait for unfinished changes has ``reopen_updates(recorded_state)``, which returns a history with all those waits.
+    """
+
+    def after(self, recorded_state: PermanentFacts, network: Network) -> object:
+        """Return the ledger's history after `network` has been applied. The result becomes `PermanentFacts.ledger`."""
+        ...
+
+    def settle(self, recorded_state: PermanentFacts, releases: Mapping[str, Installed]) -> object:
+        """Update the history to reflect how far the last deployment actually got.
+
+        `releases` holds the observed state of the releases in the plan for `recorded_state`, keyed by step ID.
+        """
+        ...
+
+    def grew(self, recorded_state: PermanentFacts) -> bool:
+        """Return whether the ledger has changed so that other operators need its history as well as the preset."""
+        ...
+
+    def to_data(self, ledger: Any) -> dict[str, str]:
+        """Serialize the history as ConfigMap entries."""
+        ...
+
+    def of_data(self, data: Mapping[str, str], founding: Network) -> object:
+        """Deserialize the history from ConfigMap entries.
+
+        Raises ValueError, KeyError or TypeError if the data is invalid.
+        """
+        ...
+
+
+class ChangeRules(Protocol):
+    """The `change_rules` module, which detects changes that a running ledger does not support. All methods are pure."""
+
+    def list_effects(self, recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+        """Yield the effects on the ledger of changing from `recorded_state` to `wanted`."""
+        ...
+
+    def bound(self, recorded_state: PermanentFacts, organization: str) -> str | None:
+        """Return the reason why an organization cannot be moved, or None if it can.
+
+        This does not apply to the first organization, which can never move.
+        """
+        ...
+
+
+class Members(Protocol):
+    """The `members` module, which describes the member lists that the ledger stores itself. All methods are pure."""
+
+    def list_memberships(self, recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
+        """Yield each member list that the ledger has during the change from `recorded_state` to `wanted`.
+
+        The lists are derived from the records, not read from the ledger.
+        """
+        ...
+
+    #: the node roles that can appear in a list; only platforms with a `MemberReader` need this and `find_key`
+    ROLES: Collection[str]
+
+    def find_key(
+        self,
+        organization: Organization,
+        release: NamedRelease,
+        namespace: str,
+        secrets: Mapping[str, Mapping[str, bytes]],
+    ) -> str | None:
+        """Return the key under which the ledger would list a node, or None if the Secrets do not reveal it.
+
+        `secrets` maps the name of each Secret in the node's namespace to its data. Raises LookupError, TypeError or
+        ValueError if the node's Secret is missing or corrupt.
+        """
+        ...
+
+
+class MemberReader(Protocol):
+    """The `member_reader` module, for ledgers whose administrators can change the members without a deployment."""
+
+    async def read_members(self, network: Network, access: ContractAccess) -> Mapping[str, Mapping[str, str]]:
+        """Query the ledger for `LedgerLists.members`, without starting a pod or writing anything.
+
+        Raises LedgerUnreadable or BevelError on failure.
+        """
+        ...
+
+
+class PeerReader(Protocol):
+    """The `peer_reader` module, for ledgers whose nodes identify their peers by the keys that they vote with."""
+
+    async def read_peer_keys(self, network: Network, access: ContractAccess) -> Collection[str] | None:
+        """Return the keys that this operator's nodes have or are connected to, or None if no node reports them."""
+        ...
+
+
+class Partners(Protocol):
+    """The `partners` module, for members that run their nodes with other tools. All methods are pure."""
+
+    def describe_occasion(self, network: Network, occasion: Occasion) -> Iterator[Effect]:
+        """Yield what an occasion means for the partners. Any effect of an export refuses it."""
+        ...
+
+    def is_ledger_compared(self, recorded_state: PermanentFacts) -> bool:
+        """Return whether every deployment reads the ledger's member lists, even if the preset is unchanged."""
+        ...
+
+
+class PeerLists(Protocol):
+    """The `peer_lists` module, for platforms whose Jobs keep a list of peers in a ConfigMap. It is pure."""
+
+    def compare_peer_list(
+        self, step: ReleaseStep, read_config_map: Callable[[str], Mapping[str, str]]
+    ) -> PeerListDrift:
+        """Compare the list that a release maintains with the preset. The callback reads from the release's namespace."""
+        ...

@@ -1,0 +1,42 @@
+"""What renewal, the explorer and interop need to know about a platform.
+
+Their modules are only named here. The protocols and the functions that import them are in `platforms/common/PART/`,
+which the core must not import.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Literal
+
+ExplorerModuleName = Literal["connection", "ledger_reader", "contracts", "tool_files"]
+InteropModuleName = Literal["adoption", "bevel_yaml"]
+
+
+@dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
+class ForRenewal:
+    """The members of `Platform` that only renewal reads."""
+
+    renewal_module: str | None = None
+    """The dotted name of the module that `common.renewal.self_signed` loads."""
+
+
+@dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
+class ForExplorer:
+    """The members of `Platform` that only the explorer reads."""
+
+    explorer_modules: Mapping[ExplorerModuleName, str] = field(default_factory=dict)
+    """Dotted names of the modules that `common.explorer.module_protocols` loads."""
+    profiles_as_yaml: bool = False
+    """Whether client libraries also accept the `connection` documents as YAML."""
+
+
+@dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
+class ForInterop:
+    """The members of `Platform` that only import, export and adoption read."""
+
+    interop_modules: Mapping[InteropModuleName, str] = field(default_factory=dict)
+    """Dotted names of the modules that `common.interop.module_protocols` loads."""
+    first_chart_versions: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
+    """Chart -> the first version whose values a preset can describe. Earlier versions have the same chart name."""
