@@ -1,4 +1,4 @@
-"""Which gateway and Tessera certificates can be renewed, and the renewal instructions for users."""
+"""The advice that the diagnosis gives for expiring gateway and Tessera certificates."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""Adopt Besu networks."""
+"""Adopt Besu networks. Import and export are in `ethereum.interop`."""

@@ -1,1 +1,1 @@
-"""What the ledgers' `explorer` folders share."""
+"""The protocols that the ledgers' `explorer` folders implement, and the pod that reads nodes without a route."""

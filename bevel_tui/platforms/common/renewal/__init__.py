@@ -1,1 +1,4 @@
-"""What only `renew` needs from all ledgers. What a deployment needs too is in `common.certificates`."""
+"""What only `renew` needs from the ledgers: the certificates that it signs itself.
+
+Deployments also issue and revoke certificates at an organization's CA, so that code is in `common.certificates`.
+"""

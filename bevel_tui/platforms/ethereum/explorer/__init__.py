@@ -1,1 +1,1 @@
-"""Read blocks from Besu and GoQuorum nodes, either through the gateways or from inside a pod."""
+"""Read the blocks of Besu and GoQuorum, deploy and call contracts, and write the files with which clients connect."""

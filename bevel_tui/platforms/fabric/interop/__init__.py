@@ -1,1 +1,1 @@
-"""Convert Fabric networks to and from Bevel's network.yaml, for `import` and `export`."""
+"""Import, export and adopt Fabric networks."""

@@ -1,4 +1,4 @@
-"""Read the domain, pool and config ledgers of an Indy pool, which anyone can query without credentials."""
+"""Read the domain, pool and config ledgers of an Indy pool."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""Adopt GoQuorum networks."""
+"""Adopt GoQuorum networks. Import and export are in `ethereum.interop`."""
