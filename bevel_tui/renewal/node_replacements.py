@@ -23,7 +23,6 @@ from bevel_tui.clusters.operation import StopSignal
 from bevel_tui.network.stop_rule import list_stoppable_nodes
 from bevel_tui.operations.certificates.enrolment import run_renewal_job
 from bevel_tui.operations.certificates.organization_state import OrganizationRenewal
-from bevel_tui.operations.certificates.secret_data import finish_replacement, write_new_certificates
 from bevel_tui.plan.observed.organization_certificates import REMEDY, read_expiry, renewal_error
 from bevel_tui.platforms.common.certificates.enrolment_records import EnrolledIdentity, RenewedNode, compute_fingerprint
 from bevel_tui.platforms.common.quorums import LedgerNode
@@ -32,6 +31,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import Step
+from bevel_tui.renewal.identity_secrets import finish_replacement, write_new_certificates
 from bevel_tui.tasks import gather_all
 
 #: timeout in seconds for a replaced pod to become ready

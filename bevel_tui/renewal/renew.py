@@ -23,15 +23,9 @@ from bevel_tui.operations.certificates.certificate_jobs import change_ledger, si
 from bevel_tui.operations.certificates.enrolment import enrol_identities
 from bevel_tui.operations.certificates.expiry_alert import update_expiry_alerts
 from bevel_tui.operations.certificates.organization_state import OrganizationRenewal, reread_secrets
-from bevel_tui.operations.certificates.revocation import record_serials, revoke
+from bevel_tui.operations.certificates.revocation import revoke
 from bevel_tui.operations.certificates.revocation_record import read_record
-from bevel_tui.operations.certificates.secret_data import (
-    distribute_administrator_certificate,
-    finish_replacement,
-    patch_secret,
-    patch_secrets_and_vault,
-    write_new_certificates,
-)
+from bevel_tui.operations.certificates.secret_data import patch_secret, patch_secrets_and_vault
 from bevel_tui.plan.observed.organization_certificates import CA_PERIOD, UNFINISHED, read_expiry, renewal_error
 from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.platforms.common.certificates.enrolment_records import BEFORE, CertificateChange, EnrolledIdentity
@@ -43,6 +37,12 @@ from bevel_tui.renewal import self_signed
 from bevel_tui.renewal.certificate_copies import replace_copies
 from bevel_tui.renewal.decide.decide_renewal import RenewalProposal, decide_renewal, list_due_renewals
 from bevel_tui.renewal.decide.due_certificates import RenewalScope
+from bevel_tui.renewal.identity_secrets import (
+    distribute_administrator_certificate,
+    finish_replacement,
+    record_serials,
+    write_new_certificates,
+)
 from bevel_tui.renewal.missing_organizations import (
     approve_restarts,
     list_unread,

@@ -33,7 +33,6 @@ from bevel_tui.plan.observed.user_states import (
 )
 from bevel_tui.platforms.common.certificates.enrolment_records import (
     BEFORE,
-    EARLIER_SERIALS,
     REPLACED,
     REVOKED,
     REVOKING,
@@ -112,15 +111,6 @@ async def _revoke_at_ca(org: OrganizationRenewal, request: RevocationRequest) ->
     # revokes them
     needed = [entry.parsed.public_key() for one in list_own_identities(org) if one.role != "user" for entry in one.held]
     return {certificate.serial_number for certificate in issued if certificate.public_key() not in needed}
-
-
-async def record_serials(org: OrganizationRenewal, user: EnrolledIdentity) -> None:
-    """Record the serial numbers of a user's certificates before a renewal. Raises BevelError.
-
-    The old certificates stay valid after the renewal, so a later revocation has to include them.
-    """
-    serials = " ".join(f"{serial:x}" for serial in sorted(user.serials | user.earlier_serials))
-    await patch_secret(org, user.held[0].secret, {}, {EARLIER_SERIALS: serials})
 
 
 async def _mark_users(org: OrganizationRenewal, users: Iterable[EnrolledIdentity], state: str) -> None:

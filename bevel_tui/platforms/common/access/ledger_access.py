@@ -20,7 +20,7 @@ reader starts another pod that continues from the next block. In the sandbox, th
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
+from collections.abc import AsyncGenerator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 
@@ -46,22 +46,6 @@ class LedgerUnreadable(ProblemError):  # noqa: N818 - named after the event
 
 class PodUnavailable(LedgerUnreadable):
     """Raised if the cluster or the user's permissions do not allow a pod to run."""
-
-
-async def find_first_block(read_time: Callable[[int], Awaitable[float]], newest: int, since: float) -> int:
-    """Return the number of the first block at or after the time `since`, or `newest` if there is none.
-
-    `read_time` returns a block's time in seconds since the epoch, and is called about log2(newest) times.
-    """
-    low = 0
-    high = newest
-    while low < high:
-        middle = (low + high) // 2
-        if await read_time(middle) < since:
-            low = middle + 1
-        else:
-            high = middle
-    return low
 
 
 @dataclass(frozen=True, slots=True)

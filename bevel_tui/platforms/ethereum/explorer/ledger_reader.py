@@ -14,7 +14,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, LedgerUnreadable, NodeAccess, find_first_block
+from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, LedgerUnreadable, NodeAccess
+from bevel_tui.platforms.common.explorer.block_search import find_first_block
 from bevel_tui.platforms.ethereum.explorer.ledger_entries import (
     list_contract_addresses,
     parse_quantity,
