@@ -23,7 +23,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy, is_known_
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message
 from bevel_tui.diagnosis.object_fields import age, is_missing
 from bevel_tui.diagnosis.rules.dependencies import parse_key
-from bevel_tui.platforms.common.certificates.advice import RenewalAdvice
+from bevel_tui.platforms.common.definition.diagnosis import RenewalAdvice
 from bevel_tui.records.commands import bevel_tui_command, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import KubeEvent, KubeObject

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.besu.node_addresses import derive_address, find_keys
-from bevel_tui.platforms.besu.storage_format import read_storage_format
-from bevel_tui.platforms.besu.versions import choose_new_settings
+from collections.abc import Collection, Mapping
+from typing import TYPE_CHECKING
+
 from bevel_tui.platforms.common.definition.planner import ExistingReleases
 from bevel_tui.platforms.common.definition.recovery import DerivedConfigMaps
 from bevel_tui.platforms.common.definition.wizard import VoterCounts, share
@@ -19,6 +19,10 @@ from bevel_tui.platforms.ethereum.shared_definition import (
 )
 from bevel_tui.records.network import Network
 from bevel_tui.records.pods import PodDefaults, Resources, Size, make_resources
+
+if TYPE_CHECKING:
+    from bevel_tui.platforms.common.volumes import StorageFormat
+    from bevel_tui.records.objects import PodSpec
 
 #: The JVM uses a quarter of the container's memory limit for its heap.
 _NODE: dict[Size, Resources] = {
@@ -51,6 +55,30 @@ def _list_notes(network: Network) -> tuple[str, ...]:
     return (*describe_cluster_loss(network), *list_partner_notes(network))
 
 
+def _choose_new_settings(network: Network) -> Mapping[str, object]:
+    from bevel_tui.platforms.besu.versions import choose_new_settings
+
+    return choose_new_settings(network)
+
+
+def _read_storage_format(pod: PodSpec, patches: Collection[str]) -> StorageFormat | None:
+    from bevel_tui.platforms.besu.storage_format import read_storage_format
+
+    return read_storage_format(pod, patches)
+
+
+def _find_keys(config_map: str) -> str | None:
+    from bevel_tui.platforms.besu.node_addresses import find_keys
+
+    return find_keys(config_map)
+
+
+def _derive_address(keys: Mapping[str, bytes]) -> Mapping[str, str]:
+    from bevel_tui.platforms.besu.node_addresses import derive_address
+
+    return derive_address(keys)
+
+
 PLATFORM = describe_platform(
     name="besu",
     title="Hyperledger Besu",
@@ -60,7 +88,7 @@ PLATFORM = describe_platform(
     maintenance="maintained",
     list_notes=_list_notes,
     settings=Besu,
-    new_settings=choose_new_settings,
+    new_settings=_choose_new_settings,
     kept_settings=("block_period", "empty_block_period", "gas_limit"),
     # Checks and restarts wait for a new block, so an idle chain should still produce one every ten seconds.
     proposed_settings={"block_period": 2, "empty_block_period": 10},
@@ -74,7 +102,7 @@ PLATFORM = describe_platform(
     proposed_nodes=lambda index, count: {"validators": share(4, index, count), "members": 1},
     voter_counts=VoterCounts("validators"),
     requests={"besu-node": {"tessera": (50, 10**9), "": (50, 300 * 10**6)}},
-    read_storage_format=read_storage_format,
+    read_storage_format=_read_storage_format,
     only_in_volumes={"besu-node": ONLY_IN_NODE_VOLUMES},
     volumes={"besu-node": NODE_VOLUMES},
     existing_releases=ExistingReleases(preset_values={"besu-node": ("image.besu.tag",)}),
@@ -91,7 +119,7 @@ PLATFORM = describe_platform(
     },
     change_charts=("bevel_tui.platforms.ethereum.validator_votes", "bevel_tui.platforms.besu.membership_chart"),
     rewritten_config_maps=("besu-peers", "besu-bootnodes"),  # [besu-node/templates/node-hooks-pre-install.yaml]
-    derived_config_maps=DerivedConfigMaps(find_keys, derive_address),
+    derived_config_maps=DerivedConfigMaps(_find_keys, _derive_address),
     ports_per_chart={"besu-node": 1},
     explorer_modules={**EXPLORER_MODULES, "tool_files": "bevel_tui.platforms.besu.explorer.partner_files"},
     interop_modules={**INTEROP_MODULES, "adoption": "bevel_tui.platforms.besu.interop.adoption"},

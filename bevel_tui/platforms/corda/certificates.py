@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.platforms.common.certificates.advice import RenewalAdvice
+from bevel_tui.platforms.common.definition.diagnosis import RenewalAdvice
 
 #: a node's initial certificate, which is replaced when it registers [corda-node/templates/hooks-pre-install.yaml]
 UNUSED = ("node.crt",)

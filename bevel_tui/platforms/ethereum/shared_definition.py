@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from bevel_tui.platforms.common.definition.parts import ExplorerModuleName, InteropModuleName
 from bevel_tui.platforms.common.naming import ModuleName
-from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.platform import ExplorerModuleName, InteropModuleName, Platform
 from bevel_tui.platforms.common.private_stores import PrivateStore
 from bevel_tui.platforms.common.quorums import LedgerNode, Service, build_consensus, list_access_services
 from bevel_tui.platforms.common.volumes import VolumeSize

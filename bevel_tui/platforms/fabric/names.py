@@ -30,6 +30,8 @@ from bevel_tui.records.network import Network, Organization
 #: the channel that is created if the preset lists none
 #: the name of the consortium [fabric-genesis/values.yaml]
 CONSORTIUM = "SupplyChainConsortium"
+#: the attributes that the CA sets itself [fabric-ca: lib/attr]
+_FIXED_ATTRIBUTES = ("hf.Affiliation", "hf.EnrollmentID", "hf.Type")
 
 
 def fabric_roles(organization: Organization) -> FabricRoles:
@@ -334,3 +336,13 @@ def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str,
 def read_state_database(network: Network) -> str:
     """Return the peers' state database, ``couchdb`` or ``leveldb``."""
     return network.platform.state_database if isinstance(network.platform, Fabric) else ""
+
+
+def list_users(organization: Organization) -> dict[str, Mapping[str, str]]:
+    """Return the attributes of each of the organization's users in the preset, keyed by user name."""
+    return {user.name: select_attributes(user.attributes) for user in fabric_roles(organization).users}
+
+
+def select_attributes(attributes: Mapping[str, str]) -> dict[str, str]:
+    """Drop the attributes that the CA sets itself, and empty ones, which the CA treats as absent."""
+    return {name: value for name, value in attributes.items() if value and name not in _FIXED_ATTRIBUTES}

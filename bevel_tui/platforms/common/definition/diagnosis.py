@@ -10,8 +10,18 @@ from bevel_tui.platforms.common.log_pattern import LogPattern, read_log_patterns
 from bevel_tui.platforms.common.naming import PlatformNaming, import_optional
 
 if TYPE_CHECKING:
-    from bevel_tui.platforms.common.certificates.advice import RenewalAdvice
     from bevel_tui.platforms.common.checks import Checks
+
+
+@dataclass(frozen=True, slots=True)
+class RenewalAdvice:
+    """Advice on replacing a certificate without harming the ledger.
+
+    `is_manual` is true if `bevel-tui renew` cannot do it.
+    """
+
+    text: str
+    is_manual: bool = False
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)

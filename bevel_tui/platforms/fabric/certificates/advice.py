@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from bevel_tui.platforms.common.certificates.advice import RenewalAdvice
+from bevel_tui.platforms.common.definition.diagnosis import RenewalAdvice
 
 UNUSED = ()
 NOT_RENEWED: Mapping[str, str] = {}

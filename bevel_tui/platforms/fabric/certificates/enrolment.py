@@ -17,9 +17,9 @@ from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.fabric.certificates.identities import CA_SECRET, identities
 from bevel_tui.platforms.fabric.certificates.renewal_channels import build_ledger_job, changeable_channels, read_ledger
 from bevel_tui.platforms.fabric.certificates.renewal_job import build_renewal_job, build_revocation_job, read_results
-from bevel_tui.platforms.fabric.certificates.users import list_users, locate_password, name_user, read_attributes
+from bevel_tui.platforms.fabric.certificates.users import locate_password, name_user, read_attributes
 from bevel_tui.platforms.fabric.exposure.password_names import ca_admin_name
-from bevel_tui.platforms.fabric.names import fabric_roles, has_system_channel, releases
+from bevel_tui.platforms.fabric.names import fabric_roles, has_system_channel, list_users, releases
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.records.network import Network, Organization
 

@@ -13,7 +13,6 @@ from bevel_tui.platforms.common.absence import make_need
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.service_names import refuse_naming_change
-from bevel_tui.platforms.fabric.certificates.users import list_users
 from bevel_tui.platforms.fabric.channel_members import (
     ManualChanges,
     UnsignedUpdate,
@@ -39,6 +38,7 @@ from bevel_tui.platforms.fabric.names import (
     has_system_channel,
     is_served_in_cluster,
     list_custom_msp_ids,
+    list_users,
     read_state_database,
 )
 from bevel_tui.platforms.fabric.partners.membership_rules import list_partner_effects

@@ -120,7 +120,7 @@ async def list_certificates(context: PodContext) -> None:
 
 
 async def revoke_certificates(context: PodContext) -> None:
-    """Simulate ``renewal/revocation_job.sh``, which revokes the certificates or identities in its arguments."""
+    """Simulate ``certificates/revocation_job.sh``, which revokes the certificates or identities in its arguments."""
     database = await _log_in(context)
     if database is not None:
         for task in context.arguments:
