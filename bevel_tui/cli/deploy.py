@@ -41,12 +41,7 @@ if TYPE_CHECKING:
 @click.command(cls=help_format.ClickCommand)
 @shared.preset
 @shared.deployment
-@click.option(
-    "--no-checks",
-    is_flag=True,
-    help="Skip the reachability and ledger checks, for example to repair one of several faults.",
-)
-def command(preset: str | None, no_checks: bool, **given: Any) -> int:
+def command(preset: str | None, **given: Any) -> int:
     """Deploy the network defined in a preset to its clusters, or apply preset changes.
 
     Subsequent runs apply only what has changed. If a run is interrupted, the next run resumes it.
@@ -59,7 +54,7 @@ def command(preset: str | None, no_checks: bool, **given: Any) -> int:
       bevel-tui deploy besu-haproxy --sandbox       rehearse
       bevel-tui deploy besu-haproxy --local         run on this machine, with kind
     """
-    return deploy(shared.require_preset(preset), check=not no_checks, **given)
+    return deploy(shared.require_preset(preset), **given)
 
 
 class DeployArguments(NamedTuple):

@@ -206,14 +206,14 @@ def _confirm_action(
             start_run()
 
     effects = list(preview.lines)
-    equivalent = action.shell_command
+    heading = "Equivalent command:"
     if preview.skips_checks:
         effects.append(_SKIPPED_CHECKS)
-        equivalent = equivalent and replace(equivalent, arguments=(*equivalent.arguments, "--no-checks"))
+        heading = "Similar command, which also runs the checks:"
     text = "\n\n".join(filter(None, (clean(action.effect), "\n".join(map(clean, effects)))))
-    command = shorten_command(equivalent)
+    command = shorten_command(action.shell_command)
     if command:
-        text += "\n\nEquivalent command:\n" + _wrap_command(command)
+        text += f"\n\n{heading}\n{_wrap_command(command)}"
     show_choice_dialog(screen.app, clean(action.title), text, NOT_NOW, make_yes_button("Do it", start, alias="d"))
 
 

@@ -1,12 +1,10 @@
 """A repair that deploys does what its dialog showed, even if the network's faults change while the dialog is open."""
 
-import shlex
 
 import pytest
 
 from bevel_tui import api
 from bevel_tui.api import inventory
-from bevel_tui.cli import deploy
 from bevel_tui.cli.dashboard import build_screen
 from bevel_tui.operations.deploy.plan_diff import Preview
 from bevel_tui.records.findings import Finding
@@ -57,13 +55,6 @@ def break_network(causes):
     return image_gone() if causes == 1 else image_gone(scaled_to_zero("validator-1"))
 
 
-def parse_equivalent_command(dialog):
-    line = next(line for line in dialog.split("Equivalent command:")[1].splitlines() if "bevel-tui deploy" in line)
-    command = line[line.index("bevel-tui deploy") :].split("  ")[0]
-    with deploy.command.make_context("deploy", shlex.split(command)[2:]) as context:
-        return context.params
-
-
 @pytest.mark.parametrize(
     ("previewed_causes", "later_causes", "skips_checks"),
     [(1, 2, False), (2, 1, True)],
@@ -77,7 +68,7 @@ async def test_repair_skips_its_checks_only_if_its_dialog_said_so(
     async with running(BevelApp(screen), (120, 40)) as pilot:
         await drawn(pilot, screen.source, 1)
         offer_actions(screen, screen.source, MISSING_RELEASE)
-        await wait_for_text(pilot, "Equivalent command:")
+        await wait_for_text(pilot, "Do it")
         dialog = picture(pilot.app)
         played.queue.put_nowait(break_network(later_causes))
         await drawn(pilot, screen.source, 2)
@@ -85,5 +76,5 @@ async def test_repair_skips_its_checks_only_if_its_dialog_said_so(
         await pilot.press("d")  # unlike y, it is accepted as soon as the dialog opens
         await settle(pilot)
     assert ("so the run skips its checks" in dialog) is skips_checks
-    assert parse_equivalent_command(dialog)["no_checks"] is skips_checks
+    assert ("Equivalent command:" in dialog) is not skips_checks
     assert [deployment.options.check for deployment in deployments] == [not skips_checks]
