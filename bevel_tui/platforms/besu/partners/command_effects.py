@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bevel_tui.platforms.besu.partners.external_nodes import MARK
 from bevel_tui.platforms.besu.versions import read_settings
-from bevel_tui.platforms.common.module_protocols import Occasion
+from bevel_tui.platforms.common.definition.changes import Occasion
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.commands import ShellCommand, kubectl
