@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from ipaddress import IPv4Network
 from pathlib import Path
-from typing import NamedTuple, get_args
+from typing import NamedTuple
 
 from bevel_tui.clusters.helm.child_process import run_child
 from bevel_tui.clusters.local_networks import EngineName
@@ -25,6 +25,8 @@ from bevel_tui.text.printable import printable
 
 #: the variable that kind uses to select a container engine
 ENGINE_VARIABLE = "KIND_EXPERIMENTAL_PROVIDER"
+#: the engines to try if none is selected
+_ENGINE_ORDER: list[EngineName] = ["docker", "podman"]
 #: timeouts for checking that an engine works, and for other commands, which may have to pull an image
 _INFO_TIMEOUT_SECONDS = 30.0
 _COMMAND_TIMEOUT_SECONDS = 1800.0
@@ -122,7 +124,7 @@ async def find_engine(wanted: EngineName | None) -> Engine:
     problems, so that the user sees all the requirements at once.
     """
     chosen = wanted or os.environ.get(ENGINE_VARIABLE)
-    names: list[EngineName] = [name for name in get_args(EngineName) if name == chosen] or list(get_args(EngineName))
+    names = [name for name in _ENGINE_ORDER if name == chosen] or _ENGINE_ORDER
     reasons = []
     remedies = []
     if shutil.which("kind") is None:
