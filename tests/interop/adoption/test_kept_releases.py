@@ -19,6 +19,7 @@ from bevel_tui.plan.decide.neighbour_networks import OtherNetworks
 from bevel_tui.plan.decide.steps.adopted_release_values import decide_adopted_release, with_values
 from bevel_tui.plan.decide.steps.object_actions import _is_handoff_unnecessary
 from bevel_tui.plan.observed.installed_values import RevisionValues
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
 from tests.operations.deploy.conftest import MemoryCluster
@@ -84,3 +85,15 @@ async def test_an_adopted_export_keeps_its_patched_chart(is_exported: bool) -> N
         cluster, lambda view: decide_adopted_release(ctx, view, adopted, (Record(1, "deployed", "record"),), "1")
     )
     assert (decision.repair is None) == is_exported
+
+
+async def test_remedy_for_an_unreadable_release_names_its_context() -> None:
+    steps = build(load("besu-one-cluster")).steps
+    step = next(step for step in steps if isinstance(step, ReleaseStep) and step.chart == "besu-node")
+    running = SimpleNamespace(clusters={step.cluster: SimpleNamespace(context="prod", kubeconfig=None)})
+    proposal = SimpleNamespace(shared=OtherNetworks(), plan=SimpleNamespace(network_name="n"), running=running)
+    records = (Record(1, "deployed", "deleted-record"),)
+    with pytest.raises(BevelError) as raised:
+        await apply_rule(MemoryCluster("east"), lambda view: decide_adopted_release(proposal, view, step, records, "1"))
+    command = f"helm --kube-context prod -n {step.namespace} history {step.release}"
+    assert raised.value.remedy == f"Check that Helm can read the release: {command}"

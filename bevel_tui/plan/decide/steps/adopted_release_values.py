@@ -26,6 +26,7 @@ from bevel_tui.platforms.common.chart_values import text, value
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT, expected_objects
 from bevel_tui.platforms.common.versions.version_facts import VERSION_PATCH
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ReleaseStep
@@ -80,7 +81,7 @@ def decide_adopted_release(
     installed_here = newest.network == owner
     # if another tool's upgrade failed, the previous revision is still running
     base = newest if installed_here else next((r for r in reversed(records) if r.status == "deployed"), newest)
-    running_values = _read_running_values(observed, step, base)
+    running_values = _read_running_values(proposal, observed, step, base)
     wanted_step = with_values(step, running_values)
     state = find_situation(records, digest=KEPT, network=owner, now=proposal.running.time)
     if not installed_here and newest.status not in ("deployed", "failed"):
@@ -184,7 +185,7 @@ def _read_sibling_values(proposal: Proposal, observed: ObservedClusterView, step
     for other in others:
         records = observed.records(namespace, other.release)
         if records and records[-1].status == "deployed" and keeps_values(other, records):
-            return _read_running_values(observed, other, records[-1]).given
+            return _read_running_values(proposal, observed, other, records[-1]).given
     for other in others:
         stored = observed.stored_elsewhere(namespace, other.release)
         if stored is not None:
@@ -202,14 +203,19 @@ def _read_argocd_values(
     return min(siblings, key=lambda release: release.chart != step.chart).given if siblings else {}
 
 
-def _read_running_values(observed: ObservedClusterView, step: ReleaseStep, record: Record) -> RevisionValues:
+def _read_running_values(
+    proposal: Proposal, observed: ObservedClusterView, step: ReleaseStep, record: Record
+) -> RevisionValues:
     try:
         return observed.unpack(step, record, running)
     except ValueError as error:
+        cluster = proposal.running.clusters[step.cluster]
+        history = ShellCommand("helm", ("history", step.release), step.namespace)
+        command = history.for_context(cluster.context, cluster.kubeconfig).render()
         raise BevelError(
             Code.STEP_FAILED,
             f"The values of release {step.namespace}/{step.release} cannot be read: {error}",
-            remedy=f"Check that Helm can read the release: helm history {step.release} -n {step.namespace}",
+            remedy=f"Check that Helm can read the release: {command}",
         ) from None
 
 
