@@ -130,14 +130,21 @@ def build_screen(
 
     async def preview(name: str) -> RepairPreview:
         network = source.network(name)
-        deployed = await read_deployed(network, kubeconfig=kubeconfig) if network is not None else None
-        if deployed is None:
-            return RepairPreview(["None of the reachable clusters stores the preset, so there is nothing to deploy."])
-        result = await api.preview(deployed, make_options(journal=False))
+        shown: ShownEffects | None = None
+        try:
+            deployed = await read_deployed(network, kubeconfig=kubeconfig) if network is not None else None
+            if deployed is None:
+                lines = ["None of the reachable clusters stores the preset, so there is nothing to deploy."]
+            else:
+                result = await api.preview(deployed, make_options(journal=False))
+                lines = list_preview_lines(name, result)
+                shown = result.shown
+        except BevelError as error:
+            lines = [f"Cannot preview the changes: {error.message}"]
         # Another fault would fail the run's checks, and the run would then block that fault's repair.
         skips_checks = source.has_several_causes(name)
-        start = partial(retry, name, shown=result.shown, check=not skips_checks)
-        return RepairPreview(list_preview_lines(name, result), skips_checks, start)
+        start = partial(retry, name, shown=shown, check=not skips_checks)
+        return RepairPreview(lines, skips_checks, start)
 
     def watch(network: Network) -> DashboardScreen:
         new_watching = api.watch([network], kubeconfig=kubeconfig, probe=probe)

@@ -11,7 +11,6 @@ from bevel_tui.api.repairs import is_fix
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.commands import ShellCommand
-from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.text.display import text_width
 from bevel_tui.text.display.state_labels import clean
@@ -165,10 +164,7 @@ def _preview_and_confirm(screen: Screen[None], source: SnapshotSource, about: Su
     """
 
     async def show_preview(preview_repair: Callable[[str], Awaitable[RepairPreview]]) -> None:
-        try:
-            preview = await preview_repair(str(action.network))
-        except BevelError as error:
-            preview = RepairPreview([f"Cannot preview the changes: {error.message}"])
+        preview = await preview_repair(str(action.network))
         if screen.is_current:
             _confirm_action(screen, source, about, action, preview)
 

@@ -79,7 +79,7 @@ class RepairPreview:
 
     lines: Sequence[str]
     skips_checks: bool = False
-    #: None if the changes could not be previewed
+    #: None if the action was not previewed
     start: Callable[[], None] | None = None
 
 

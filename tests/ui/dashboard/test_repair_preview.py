@@ -7,6 +7,7 @@ from bevel_tui import api
 from bevel_tui.api import inventory
 from bevel_tui.cli.dashboard import build_screen
 from bevel_tui.operations.deploy.plan_diff import Preview
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Finding
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
@@ -78,3 +79,18 @@ async def test_repair_skips_its_checks_only_if_its_dialog_said_so(
     assert ("so the run skips its checks" in dialog) is skips_checks
     assert ("Equivalent command:" in dialog) is not skips_checks
     assert [deployment.options.check for deployment in deployments] == [not skips_checks]
+
+
+async def test_repair_of_one_of_several_causes_skips_its_checks_even_if_the_preview_fails(deployments, monkeypatch):
+    async def fail_preview(network, options):
+        raise BevelError(Code.CLUSTER_UNREACHABLE, "No response.")
+
+    monkeypatch.setattr(api, "preview", fail_preview)
+    screen = build_screen(Played(break_network(causes=2)), probe=None, setup=Setup())
+    async with running(BevelApp(screen), (120, 40)) as pilot:
+        await drawn(pilot, screen.source, 1)
+        offer_actions(screen, screen.source, MISSING_RELEASE)
+        await wait_for_text(pilot, "Cannot preview the changes: No response.")
+        await pilot.press("d")
+        await settle(pilot)
+    assert [deployment.options.check for deployment in deployments] == [False]
