@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from contextlib import AsyncExitStack
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
@@ -12,9 +11,6 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.network import Network
-
-if TYPE_CHECKING:
-    pass
 
 
 async def forward_node(network: Network, access: ContractAccess, node: NodeAccess, stack: AsyncExitStack) -> NodeAccess:

@@ -3,10 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING
-
-if TYPE_CHECKING:
-    pass
 
 
 async def find_first_block(read_time: Callable[[int], Awaitable[float]], newest: int, since: float) -> int:
